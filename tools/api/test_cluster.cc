@@ -434,7 +434,8 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
       execution.abort_operators();
       execution.traffic().stop();
       for (; told_commands_ < context.operator_commands.size(); ++told_commands_) {
-        const OperatorCommand& each = context.operator_commands[told_commands_];
+        OperatorCommand each = context.operator_commands[told_commands_];
+        std::ranges::replace(each.words, std::string(), std::string("\"\""));
         lines_.emplace_back(each.sent.time,
                             fmt::format("{}> {}{}", each.receiver, join_with_spaces(each.words),
                                         each.has_succeeded() ? ""

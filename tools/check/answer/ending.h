@@ -44,7 +44,7 @@ struct Example {
   bool is_side_risk = false;
   // The rest is about a run of `fuzz` or `test`, or one with random timing.
   std::size_t size = 0;    // its operations or faults. The smallest run is the example.
-  std::size_t number = 0;  // among the runs of its experiment, if the seed does not say that
+  std::size_t number = 0;  // tells it from the other runs of its seed
   std::optional<std::size_t> shrunk_size = {};
   SavedRun saved = {};
 };

@@ -9,19 +9,69 @@
 namespace slotlab::fuzz {
 namespace {
 
-struct CheckedScenario {
-  std::uint64_t seed = 0, walks = 0, unsettled_walks = 0;
-  std::uint64_t events = 0;  // of the run with the violation
+// The example of one ending of a scenario.
+struct ViolatingRun {
+  std::uint64_t property = 0, events = 0;
   bool has_fault = false, is_failure = false;
   properties::Violation violation = {};
   OutcomeKind outcome = OutcomeKind::done;
-  std::string headline = {}, mechanism = {}, gap = {};
+  std::string headline = {}, mechanism = {};
   std::string scenario = {};  // of a failure, with only its property
   auto members() {
-    return std::tie(seed, walks, unsettled_walks, events, has_fault, is_failure, violation, outcome,
-                    headline, mechanism, gap, scenario);
+    return std::tie(property, events, has_fault, is_failure, violation, outcome, headline,
+                    mechanism, scenario);
   }
 };
+
+struct CheckedScenario {
+  std::uint64_t seed = 0, walks = 0, unsettled_walks = 0;
+  std::vector<ViolatingRun> runs = {};  // the worst first
+  std::string gap = {};
+  auto members() { return std::tie(seed, walks, unsettled_walks, runs, gap); }
+};
+
+// Returns one example of each failure, or else the told one. A loss is filed under a property about
+// data, since the others can hold while the key is still lost.
+std::vector<const Example*> select_examples(const CheckResult& result) {
+  const auto is_about_data = [](const Example& each) {
+    return find_scope(each.searched->result.name) == properties::Scope::data;
+  };
+  std::vector<const Example*> examples;
+  for (const Ending* ending : list_worst_first(result.endings)) {
+    const Example* const loss = find_first_if(ending->examples, is_about_data);
+    examples.push_back(loss && ending->outcome == OutcomeKind::data_loss ? loss
+                                                                         : ending->examples.data());
+  }
+  if (examples.empty() && result.told) examples.push_back(result.told_example());
+  return examples;
+}
+
+ViolatingRun describe_run(const CheckResult& result, const Example& example, bool has_fault) {
+  const SearchedRun& searched = *example.searched;
+  const Finding& finding = example.finding;
+  ViolatingRun run{searched.property, searched.result.run->actions.size(),
+                   has_fault,         finding.is_failure,
+                   finding.violation, finding.worst_kind(),
+                   finding.headline};
+  if (!run.is_failure) return run;
+  run.mechanism = name_mechanism(*searched.target, searched.property, *searched.result.run);
+  scenario::Scenario scenario = result.target().whole();
+  scenario.checks = {scenario.checks.at(searched.property)};
+  scenario.expects.clear();
+  run.scenario = scenario::to_yaml(scenario);
+  return run;
+}
+
+// A time limit only makes the sample smaller, but it must not hide another gap.
+std::string describe_gap(const CheckResult& result) {
+  const Coverage& coverage = result.coverage;
+  if (result.decision.status != AnalysisStatus::inconclusive) return {};
+  if (!coverage.has_stopped_early()) return describe_inconclusive(result);
+  if (!coverage.describe_unmodelled().empty()) return coverage.describe_unmodelled();
+  if (!coverage.unconfirmed_property.empty()) return "the last runs were not judged";
+  const std::string* const gap = find_first_if(coverage.gaps, std::ranges::size);
+  return gap ? *gap : "";
+}
 
 struct Generator {
   const std::string& dialect;
@@ -37,35 +87,24 @@ struct Generator {
   }
 
   void add_answer(bool has_fault, CheckedScenario& all) const {
+    // The check keeps the limits itself. An outer scope would discard what it has found.
+    const sim::BudgetScope unlimited({}, /*grace_seconds=*/0, /*outer=*/nullptr);
     const CheckResult result = check(all.seed, has_fault, /*tells=*/false);
     const Coverage& coverage = result.coverage;
     all.walks += coverage.bounded.value().walks;
     all.unsettled_walks += coverage.bounded->unsettled_walks;
-    const bool is_open = result.decision.status == AnalysisStatus::inconclusive;
-    if (is_open && (!coverage.has_stopped_early() || !coverage.unconfirmed_property.empty()))
-      all.gap = describe_inconclusive(result);
-    const Example* const told = result.told_example();
-    if (told == nullptr) return;
-    const SearchedRun& run = *told->searched;
-    all.events = run.result.run->actions.size();
-    all.has_fault = has_fault;
-    all.is_failure = told->finding.is_failure;
-    all.violation = told->finding.violation;
-    all.outcome = told->finding.worst_kind();
-    all.headline = told->finding.headline;
-    if (!all.is_failure) return;
-    all.mechanism = name_mechanism(*run.target, run.property, *run.result.run);
-    scenario::Scenario scenario = result.target().whole();
-    scenario.checks = {scenario.checks.at(run.property)};
-    scenario.expects.clear();
-    all.scenario = scenario::to_yaml(scenario);
+    if (all.gap.empty()) all.gap = describe_gap(result);
+    const auto describe = [&](const Example* each) { return describe_run(result, *each, has_fault); };
+    if (result.told) all.runs = map_to_vector(select_examples(result), describe);
   }
 
   void tell(Example& example) const {
     const std::uint64_t seed = example.finding.seed.value();
     const CheckResult result = check(seed, example.finding.faults > 0, /*tells=*/true);
-    if (!result.told) return;  // The time is up.
-    const Example& told = *result.told_example();
+    const auto is_same = [&](const Example* each) { return each->searched->property == example.number; };
+    const std::vector<const Example*> found = filter_to_vector(select_examples(result), is_same);
+    if (found.empty()) return;  // The time is up.
+    const Example& told = *found.front();
     const std::uint64_t runs = std::exchange(example.finding, told.finding).runs;
     example.finding.seed = seed;
     example.finding.names_outcome = false;  // Its row names the property.
@@ -75,13 +114,14 @@ struct Generator {
   }
 };
 
-Ending make_scenario_ending(const CheckedScenario& checked) {
+Ending make_scenario_ending(std::uint64_t seed, const ViolatingRun& checked) {
   Example example{make_sampled_finding(checked.violation, checked.is_failure, checked.outcome)};
   example.size = static_cast<std::size_t>(checked.events);
   example.finding.outcome.permanent = std::max(checked.outcome, OutcomeKind::unfinished);
   example.finding.headline = checked.headline;
   example.finding.faults = checked.has_fault ? 1 : 0;
-  example.finding.seed = checked.seed;
+  example.number = static_cast<std::size_t>(checked.property);
+  example.finding.seed = seed;
   example.saved.scenario = checked.scenario;
   return make_sampled_ending(std::move(example), checked.mechanism);
 }
@@ -121,7 +161,7 @@ FuzzResult check_generated_scenarios(const std::string& dialect, const SeedPlan&
     // A failure that needs no fault would hide those that do.
     for (const bool has_fault : {false, true}) {
       generator.add_answer(has_fault, checked);
-      if (checked.is_failure) break;
+      if (contains(checked.runs, true, &ViolatingRun::is_failure)) break;
       sim::BudgetScope::check();
     }
   };
@@ -129,8 +169,9 @@ FuzzResult check_generated_scenarios(const std::string& dialect, const SeedPlan&
     result.walks += checked.walks;
     result.unsettled_walks += checked.unsettled_walks;
     if (result.gap.empty()) result.gap = checked.gap;
-    return checked.violation.property.empty() ? std::vector<Ending>()
-                                              : std::vector{make_scenario_ending(checked)};
+    std::vector endings = map_to_vector(checked.runs, std::bind_front(make_scenario_ending, checked.seed));
+    for (Ending& each : endings | std::views::drop(1)) each.runs = 0;  // It counts for the worst.
+    return endings;
   };
   experiment.shrink = [&](Ending& ending) { generator.tell(ending.examples.front()); };
   run_experiment(experiment, context, result);

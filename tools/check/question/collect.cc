@@ -72,11 +72,11 @@ void add_searched_examples(std::vector<Example> examples, const sim::Budget& bud
 
 // A run counts only if it replays, so a search has no result if there is no time for that.
 void discard_search(sim::StopCause cause, const std::vector<Example>& examples,
-                    Coverage& coverage) {
+                    sim::Severity fail_on, Coverage& coverage) {
   for (sim::PropertyResult& each : coverage.search.properties)
     each = {.name = each.name, .modality = each.modality, .explanation = format_stop_cause(cause)};
   for (const Example& each : examples) {
-    if (each.searched->result.severity == sim::Severity::permanent)
+    if (each.searched->result.severity >= fail_on)
       coverage.unconfirmed_property = each.searched->result.name;
   }
   coverage.search.stopped_by = cause;
@@ -271,7 +271,8 @@ CheckResult collect_results(const Question& question, JobResults all,
     CheckResult explained = result;
     const auto stop =
         sim::finish_within(budget, [&] { add_searched_examples(examples, budget, explained); });
-    stop ? discard_search(*stop, examples, result.coverage) : void(result = std::move(explained));
+    const sim::Severity fail_on = question.search.fail_on.value_or(sim::Severity::permanent);
+    stop ? discard_search(*stop, examples, fail_on, result.coverage) : void(result = std::move(explained));
   }
   sort_endings(result.endings);
   if (result.searched) add_gaps(results, search.decision, result);

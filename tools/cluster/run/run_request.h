@@ -151,6 +151,12 @@ struct RunOutcome {
   std::set<std::string> errors;  // where the script or an operator has failed, with the reply
   std::vector<std::string> ignored_errors;  // by step, one that did not stop the script, or ""
   bool has_failed_step = false;  // of the script, although it may not fail and no fault has hit it
+
+  // A script that stops is unfinished, which the judge cannot know. REQUIRES: `end`.
+  properties::OutcomeKind get_end_kind() const {
+    using enum properties::OutcomeKind;
+    return std::max(end->outcome.kind(), errors.empty() ? done : unfinished);
+  }
   bool is_unstable = false;      // the cluster has not become quiescent
   bool is_complete = false;      // the final state was checked, and every check has a verdict
 

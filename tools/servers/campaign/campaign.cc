@@ -50,7 +50,7 @@ void run_to_breakpoint(const CampaignOptions& options) {
 RandomRun run_seed(const CampaignOptions& options, Runner& runner, std::uint64_t seed) try {
   const scenario::Scenario scenario = options.make_scenario(seed);
   RandomRun run{seed, count_operations(scenario), runner.run(scenario, options.make_request(seed))};
-  if (run.outcome.end) run.end = run.outcome.end->outcome.kind();
+  if (run.outcome.end) run.end = run.outcome.get_end_kind();
   return run;
 } catch (const InputError& error) {
   throw InputError(fmt::format("run with seed {}: {}", seed, error.what()));

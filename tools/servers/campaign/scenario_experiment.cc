@@ -102,7 +102,7 @@ Observation observe_run(const scenario::Scenario& scenario, const RunOutcome& ou
                    .achieved = {outcome.achieved.begin(), outcome.achieved.end()},
                    .operations = outcome.operations,
                    .has_failed_step = outcome.has_failed_step};
-  if (outcome.end) seen.outcome = outcome.end->outcome.kind();
+  if (outcome.end) seen.outcome = outcome.get_end_kind();
   if (std::ranges::any_of(outcome.violations, &RunViolation::is_server_failure) ||
       (outcome.end && outcome.is_complete))
     return seen;
@@ -141,6 +141,7 @@ Finding describe_run(const RunOutcome& outcome, std::uint64_t seed) {
   finding.reason = format_with_excuse(violation);
   finding.headline =
       finding.headline.empty() ? finding.reason : describe_end(finding.outcome, violation);
+  if (!worst) finding.headline = "for a while, " + finding.reason;
   add_cause(violation, finding);
   return finding;
 }

@@ -75,8 +75,10 @@ std::vector<TestFault> name_requested_faults(std::vector<TestFault> faults,
   return faults;
 }
 
-const char* describe_clean_run(const TestRun& run, bool is_known) {
+// Only a run without a fault can tell that the scenario is unfit for a check, as for that of keys.
+const char* describe_clean_run(const TestRun& run, bool is_known, bool has_all_checks) {
   if (!is_known) return run.timed_out ? "the program times out" : "a check has no result";
+  if (!has_all_checks) return "no check fails, but not all are possible";
   if (!run.inapplicable.empty()) return "a fault could not be injected, and nothing is lost";
   if (run.stopped_at != 0) return "the test ends the program early, and nothing is lost";
   return run.has_finished ? "nothing is lost, and no slot is left open"
@@ -85,7 +87,8 @@ const char* describe_clean_run(const TestRun& run, bool is_known) {
 
 // A run counts for its worst violation. Its other failures are endings too.
 std::vector<Ending> list_run_endings(const TestRun& run, std::size_t number,
-                                     sim::Severity fail_on) {
+                                     sim::Severity fail_on, std::span<const TestRun> baselines) {
+  const auto is_complete = [](const TestRun& each) { return each.outcome.is_complete; };
   const OutcomeKind end = run.has_finished ? OutcomeKind::done : OutcomeKind::unfinished;
   std::vector<Ending> endings;
   const auto add = [&](Finding finding) -> Ending& {
@@ -107,7 +110,7 @@ std::vector<Ending> list_run_endings(const TestRun& run, std::size_t number,
   if (endings.empty() || !is_known) {
     endings.clear();
     Finding plain = make_sampled_finding({}, false, is_known ? end : OutcomeKind::done);
-    plain.headline = describe_clean_run(run, is_known);
+    plain.headline = describe_clean_run(run, is_known, std::ranges::all_of(baselines, is_complete));
     add(plain).is_unknown = !is_known;
     endings.back().cause = plain.headline;
   }
@@ -136,7 +139,7 @@ class Campaign {
     }
     Sample& sample = result_.sample;
     for (const TestRun& run : result_.baselines) {
-      for (Ending& each : list_run_endings(run, sample.runs++, options_.fail_on))
+      for (Ending& each : list_run_endings(run, sample.runs++, options_.fail_on, result_.baselines))
         count_run(std::move(each), sample.endings);
     }
     workers_ =
@@ -218,7 +221,7 @@ class Campaign {
       run.plan = plan.runs[run.number];  // Ranks do not exchange the plan.
       groups.insert(run.plan.group);
       accept_failures(options_, failure_names_, run);
-      return list_run_endings(run, result_.sample.runs - 1, options_.fail_on);
+      return list_run_endings(run, result_.sample.runs - 1, options_.fail_on, result_.baselines);
     };
     run_experiment(experiment, context_, result_.sample);
     result_.missing += count - (result_.runs.size() - earlier);

@@ -126,6 +126,21 @@ class Slotlab:
             return slotlab_serve.Cluster(*args)
 
 
+def name_address(shard, replica=0):
+    return f"10.{replica}.{shard // 200}.{shard % 200}:6379"
+
+
+def make_dump(shards):
+    """Returns equal shards with one replica each, in the order of their slots."""
+    lines = []
+    for i in range(shards):
+        slots = f"{i * 16384 // shards}-{(i + 1) * 16384 // shards - 1}"
+        flags = "master" if i else "myself,master"
+        lines.append(f"{i:040x} {name_address(i)}@16379 {flags} - 0 0 {i + 1} connected {slots}\n")
+        lines.append(f"f{i:039x} {name_address(i, 1)}@16379 slave {i:040x} 0 0 {i + 1} connected\n")
+    return "".join(lines)
+
+
 class PageServer:
     """A client of `slotlab learn`. tools/cli/web/page_api.h documents the requests."""
 

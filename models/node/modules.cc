@@ -151,8 +151,9 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
   const auto insert = [](std::uint64_t* set, NodeId id) {
     set[protocol::index(id) / 64] |= std::uint64_t{1} << protocol::index(id) % 64;
   };
+  const bool has_gaps = protocol::index(nodes.end()[-1].first) >= nodes.size();
   for (const auto& [id, record] : nodes) {
-    insert(known, id);
+    if (has_gaps) insert(known, id);
     std::memcpy(next++, &record, sizeof(std::uint64_t));
   }
   for (const auto& [first, node] : state.config.owner.runs()) insert(owners, node);

@@ -79,6 +79,11 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
   if (settings_->mixed_versions) sim::encode(out, settings_->upgrade != nullptr);
 }
 
+bool Node::is_unchanged_from(const sim::Actor& original) const {
+  const Node& other = static_cast<const Node&>(original);
+  return settings_ == other.settings_ && state_ == other.state_;
+}
+
 // A manual failover compares only two byte counts. The model counts commands and no PINGs, so it
 // cannot decide whether those of unrelated streams are equal. Valkey resets a replica's offset when
 // it changes shards.

@@ -28,6 +28,7 @@ class Node final : public sim::Actor {
 
   std::unique_ptr<sim::Actor> clone() const override;
   void encode(sim::Encoder& out) const override;
+  bool is_unchanged_from(const sim::Actor& original) const override;
   std::string describe_omission() const override;
   void enabled_steps(std::vector<sim::EnabledStep>& out) const override;
   void append_enabled_cache_key(std::vector<std::uint64_t>& out) const override;

@@ -33,6 +33,7 @@ void Backlog::encode(sim::Encoder& out) const {
 }
 
 bool Backlog::operator==(const Backlog& other) const {
+  if (older_ == other.older_) return recent_ == other.recent_;
   return sim::canonical_bytes(*this) == sim::canonical_bytes(other);
 }
 

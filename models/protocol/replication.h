@@ -36,7 +36,8 @@ struct StreamEntry {
     out.nest([&] { sim::encode_message(out, *message); });
   }
   bool operator==(const StreamEntry& other) const {
-    return sim::encode_message(*message) == sim::encode_message(*other.message);
+    return message == other.message ||
+           sim::encode_message(*message) == sim::encode_message(*other.message);
   }
 };
 

@@ -76,17 +76,11 @@ void set_command_slot(oper::PlanStep& step, Slot slot) {
 oper::Plan substitute_slot(const Scenario& scenario, oper::Plan steps, Slot original, Slot slot) {
   const std::string& old_owner = scenario.find_owner(original)->name.value;
   const std::string& owner = scenario.find_owner(slot)->name.value;
-  const auto substitute = [&](oper::Condition& condition) {
-    if (has_slot_operand(condition)) condition.number = slot;
-  };
   for (oper::PlanStep& step : steps) {
     visit_nodes(step, [&](std::string& node) {
       if (node == owner || node == old_owner) node = node == owner ? old_owner : owner;
     });
-    set_command_slot(step, slot);
-    std::ranges::for_each(step.expect, substitute);
-    if (step.until) substitute(*step.until);
-    if (step.only_if) substitute(step.only_if->condition);
+    step = replace_step_slot(std::move(step), slot);
   }
   return steps;
 }
@@ -333,6 +327,17 @@ bool has_ranges(const Scenario& scenario) {
          std::ranges::any_of(scenario.operators, [&](const OperatorSpec& op) {
            return op.repeats_steps() || std::ranges::any_of(op.steps, has_range);
          });
+}
+
+oper::PlanStep replace_step_slot(oper::PlanStep step, Slot slot) {
+  const auto substitute = [&](oper::Condition& condition) {
+    if (has_slot_operand(condition)) condition.number = slot;
+  };
+  set_command_slot(step, slot);
+  std::ranges::for_each(step.expect, substitute);
+  if (step.until) substitute(*step.until);
+  if (step.only_if) substitute(step.only_if->condition);
+  return step;
 }
 
 std::set<SlotRange> list_step_slots(const oper::Plan& steps) {

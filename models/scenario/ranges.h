@@ -60,6 +60,8 @@ std::vector<std::string> list_generated_keys(const Scenario& scenario, protocol:
 // Says that a timed run would have more than kMaxKeys or kMaxExpandedSteps, or returns "".
 std::string describe_excess(const Scenario& scenario);
 
+// Returns the step for another slot, with the same nodes. REQUIRES: it names at most one slot.
+oper::PlanStep replace_step_slot(oper::PlanStep step, protocol::Slot slot);
 // Turns the label "4" into "4 (DETAIL)", and "6 (D)" into "6 (D, DETAIL)".
 void qualify_label(oper::PlanStep& step, const std::string& detail);
 

@@ -13,7 +13,9 @@
 #pragma once
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -83,9 +85,9 @@ class Encoder {
   template <class Flat>
   static char* write(char* out, const Flat& value) {
     if constexpr (std::is_scalar_v<Flat>) {
-      const auto bits = static_cast<std::uint64_t>(value);
-#pragma GCC unroll 8  // so that the compiler merges the stores
-      for (std::size_t i = 0; i < sizeof(Flat); ++i) *out++ = static_cast<char>(bits >> (8 * i));
+      static_assert(std::endian::native == std::endian::little);
+      std::memcpy(out, &value, sizeof(Flat));
+      out += sizeof(Flat);
     } else if constexpr (HasFixedSize<Flat>) {
       std::apply([&](const auto&... part) { ((out = write(out, part)), ...); }, value);
     } else {

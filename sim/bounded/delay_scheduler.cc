@@ -16,14 +16,6 @@ constexpr Duration kMaxImmediateTimer = milliseconds(10);
 // The number of replies that find_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
 
-// std::shuffle gives different results in different standard libraries.
-template <class T>
-void shuffle_portably(std::vector<T>& values, Random& random) {
-  for (std::size_t n = values.size(); n > 1; --n) {
-    std::swap(values[n - 1], values[static_cast<std::size_t>(random.below(n))]);
-  }
-}
-
 }  // namespace
 
 LinkId find_parallel_link(const std::vector<LinkSpec>& links, LinkId link) {
@@ -45,7 +37,8 @@ DelayScheduler::DelayScheduler(SystemSpace& space, std::vector<ActorId> servers,
       links_(space.system().spec().links),
       servers_(std::move(servers)),
       link_order_(links_.size()),
-      is_server_(space.system().actor_count()) {
+      is_server_(space.system().actor_count()),
+      is_held_(links_.size()) {
   std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
   for (const ActorId server : servers_) is_server_[index(server)] = true;
   initial_.components = space.initial().front();
@@ -56,23 +49,26 @@ void DelayScheduler::shuffle(Random& random) {
   // The result must not depend on earlier calls.
   std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
   std::ranges::sort(servers_);
-  shuffle_portably(link_order_, random);
-  shuffle_portably(servers_, random);
+  shuffle_items(link_order_, random);
+  shuffle_items(servers_, random);
   is_shuffled_ = true;
 }
 
-bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const {
-  if (!stepper_.can_receive(state, link)) return false;
-  for (const Suspension suspension : state.suspended) {
-    if (suspension == Suspension(Suspension::Kind::link, link) ||
-        suspension ==
-            Suspension(Suspension::Kind::parallel_links, link - links_[link].is_parallel) ||
-        suspension == Suspension(Suspension::Kind::input, index(links_[link].to)) ||
-        suspension == Suspension(Suspension::Kind::output, index(links_[link].from))) {
-      return false;
-    }
+[[gnu::noinline]] void DelayScheduler::hold_links(const std::vector<Suspension>& suspended) {
+  using enum Suspension::Kind;
+  held_for_ = suspended;
+  std::ranges::fill(is_held_, 0);
+  for (const Suspension each : suspended) {
+    if (each.kind() == link || each.kind() == parallel_links) is_held_[each.target()] = 1;
+    if (each.kind() == parallel_links) is_held_[each.target() + 1] = 1;
+    if (each.kind() != input && each.kind() != output) continue;
+    for (std::size_t i = 0; i < links_.size(); ++i)
+      is_held_[i] |= index(each.kind() == input ? links_[i].to : links_[i].from) == each.target();
   }
-  return true;
+}
+
+bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const {
+  return is_held_[link] == 0 && stepper_.can_receive(state, link);
 }
 
 // Whether sending the message now, or a reply to it, would change an actor. A reply may wait on an
@@ -148,8 +144,8 @@ ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, Acto
       continue;
     }
     if (timer.heartbeat == kUnknown) break;
-    if (!stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat) &&
-        stepper_.local_id(state, timer.receiver) != timer.ignored_by) {
+    if (stepper_.local_id(state, timer.receiver) != timer.ignored_by && is_held_[timer.link] == 0 &&
+        !stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat)) {
       break;
     }
   }
@@ -178,6 +174,7 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
 
 [[gnu::flatten]] DelayScheduler::DefaultAction DelayScheduler::find_default(
     const ScheduledState& state) {
+  if (state.suspended != held_for_) hold_links(state.suspended);
   if (const LinkId link = find_delivery(state); link != kNoLink) {
     return {.action = Action::make(ActionKind::deliver, link), .wait_us = 0};
   }
@@ -210,8 +207,7 @@ void DelayScheduler::add_external_events(const ScheduledState& state, std::uint3
       if (!is_timer && stepper_.has_capacity(state, step)) {
         add(make_step_action(actor, step.code), step.fairness);
       }
-      if (!step.dropped_replies.empty() &&
-          stepper_.tables().find_dropped_reply_env(step, state.components) != kUnknown) {
+      if (stepper_.can_drop_reply(state, step)) {
         add(make_step_action(actor, step.code, ActionKind::drop_reply), kUnfair);
       }
     }

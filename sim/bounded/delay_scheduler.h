@@ -15,8 +15,8 @@
 #include <optional>
 #include <vector>
 
-#include "sim/bounded/stepper.h"
 #include "sim/random/random.h"
+#include "sim/statespace/stepper.h"
 
 namespace slotlab::sim {
 
@@ -102,6 +102,7 @@ class DelayScheduler {
   ScheduledTimer* find_candidate(const ScheduledState& state, ActorId server, ScheduledTimer* first,
                                  ScheduledTimer* last, std::uint64_t wait_us) const;
   DefaultAction find_default(const ScheduledState& state);
+  void hold_links(const std::vector<Suspension>& suspended);
   bool is_flowing(const ScheduledState& state, LinkId link) const;
   Effect find_effect(const ScheduledState& state, LinkId link, Id message, int depth);
   void consider_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
@@ -114,7 +115,9 @@ class DelayScheduler {
   const std::vector<LinkSpec>& links_;
   std::vector<ActorId> servers_;  // in scheduling order
   std::vector<LinkId> link_order_;
-  std::vector<bool> is_server_;  // by actor
+  std::vector<bool> is_server_;        // by actor
+  std::vector<Suspension> held_for_;   // of the last state that find_default() has scanned
+  std::vector<std::uint8_t> is_held_;  // by link: one of these suspends it
   bool has_free_interruptions_ = false;
   std::optional<Duration> max_suspension_;
   bool is_shuffled_ = false;

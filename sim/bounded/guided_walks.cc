@@ -185,19 +185,14 @@ class GuidedWalks::Walk {
   void take_unscheduled_action() {
     Stepper& stepper = worker_.scheduler.stepper();
     choices_.clear();
-    for (LinkId link = 0; link < model_.system->link_count(); ++link) {
-      const Action delivery = Action::make(ActionKind::deliver, link);
-      const bool is_delayed = state_.is_suspended({Suspension::Kind::link, link});
-      if (stepper.is_enabled(state_, delivery) && (!is_delayed || random_.bernoulli(1, 8))) {
-        choices_.push_back({.action = delivery});
-      }
-    }
-    for (const ActorId server : model_.servers) {
-      for (const EnabledAction& step : stepper.list_steps(state_, server)) {
-        if (step.fairness == kUnfair || !stepper.has_capacity(state_, step)) continue;
-        choices_.push_back({.action = make_step_action(server, step.code)});
-      }
-    }
+    stepper.visit_actions(state_, [&](Action action, bool is_fair) {
+      const bool is_taken = action.kind() == ActionKind::deliver
+                                ? !state_.is_suspended({Suspension::Kind::link, action.a()}) ||
+                                      random_.bernoulli(1, 8)
+                                : action.kind() == ActionKind::step && is_fair &&
+                                      contains(model_.servers, action.actor());
+      if (is_taken) choices_.push_back({.action = action});
+    });
     if (!choices_.empty()) take(sample(choices_));
   }
 

@@ -9,7 +9,8 @@
 
 namespace slotlab::sim {
 
-PredicateCache::PredicateCache(const SystemTables& tables) : tables_(tables) {
+PredicateCache::PredicateCache(const SystemTables& tables)
+    : tables_(tables), hashes_(tables.first_link), checked_(tables.first_link, kUnknown) {
   for (std::size_t p = 0; p < tables.properties.size(); ++p) {
     const Property& property = tables.properties[p];
     add(property.holds, p);
@@ -20,21 +21,22 @@ PredicateCache::PredicateCache(const SystemTables& tables) : tables_(tables) {
 void PredicateCache::add(const Predicate& predicate, std::size_t bit) {
   const Projection projection = find_projection(predicate);
   auto group = std::ranges::find(groups_, projection, &Group::projection);
-  if (group == groups_.end()) {
-    group = groups_.insert(group, Group{.projection = projection});
-    group->hashes.resize(tables_.first_link);
-  }
+  if (group == groups_.end()) group = groups_.insert(group, Group{.projection = projection});
   group->predicates.emplace_back(&predicate, PropertyBits{1} << bit);
 }
 
-[[gnu::noinline]] void PredicateCache::add_hash(Group& group, std::size_t component, Id id) {
-  std::vector<Fingerprint>& hashes = group.hashes[component];
-  if (hashes.size() <= id) hashes.resize(id + 1);
-  hashes[id] = tables_.component_hashes[component][id];
-  if (component == 0 || group.projection == nullptr) return;
-  encoder_.clear();
-  group.projection(*tables_.cache.state(static_cast<ActorId>(component - 1), id).actor, encoder_);
-  hashes[id] = XXH3_64bits_withSeed(encoder_.view().data(), encoder_.view().size(), component);
+[[gnu::noinline]] void PredicateCache::add_hashes(std::size_t component, Id id) {
+  std::vector<Fingerprint>& hashes = hashes_[component];
+  const std::size_t first = id * groups_.size();
+  if (hashes.size() <= first) hashes.resize(first + groups_.size());
+  for (std::size_t i = 0; i < groups_.size(); ++i) {
+    hashes[first + i] = tables_.component_hashes[component][id];
+    if (component == 0 || groups_[i].projection == nullptr) continue;
+    encoder_.clear();
+    groups_[i].projection(tables_.cache.value(static_cast<ActorId>(component - 1), id), encoder_);
+    hashes[first + i] =
+        XXH3_64bits_withSeed(encoder_.view().data(), encoder_.view().size(), component);
+  }
 }
 
 PropertyBits PredicateCache::evaluate(const Group& group, std::span<const Id> state) const {
@@ -46,37 +48,41 @@ PropertyBits PredicateCache::evaluate(const Group& group, std::span<const Id> st
   return bits;
 }
 
-[[gnu::noinline]] void PredicateCache::update(Group& group, Fingerprint key,
-                                              std::span<const Id> state) const {
+[[gnu::noinline]] void PredicateCache::update(Group& group, std::span<const Id> state,
+                                              bool has_new_component) const {
   constexpr std::size_t kMaxValues = 3'000'000;  // 64 MB
   if (group.values.size() == kMaxValues) group.values.clear();
-  auto known = group.values.find(key);
-  if (known == group.values.end()) known = group.values.emplace(key, evaluate(group, state)).first;
-  group.last_key = key;
-  group.last_value = known->second;
+  auto known = group.values.find(group.key);
+  if (known == group.values.end()) {
+    known = group.values.emplace(group.key, evaluate(group, state)).first;
+  } else if (has_new_component && group.projection) {
+    SIM_ASSERT(evaluate(group, state) == known->second,
+               "a predicate reads more than its projection");
+  }
+  group.evaluated_key = group.key;
+  group.value = known->second;
 }
 
 PropertyBits PredicateCache::check(std::span<const Id> state) {
+  const std::size_t count = groups_.size();
+  bool has_new_component = false;
+  for (std::size_t component = 0; count > 0 && component < checked_.size(); ++component) {
+    const Id id = state[component], old = checked_[component];
+    if (id == old) continue;
+    const std::vector<Fingerprint>& hashes = hashes_[component];
+    if (id * count >= hashes.size() || hashes[id * count] == 0) [[unlikely]] {
+      add_hashes(component, id);
+      has_new_component = true;
+    }
+    for (std::size_t i = 0; i < count; ++i)
+      groups_[i].key ^= hashes[id * count + i] ^ (old == kUnknown ? 0 : hashes[old * count + i]);
+    checked_[component] = id;
+  }
   PropertyBits bits = 0;
   for (Group& group : groups_) {
-    Fingerprint key = 0;
-    bool has_new_component = false;
-    for (std::size_t component = 0; component < tables_.first_link; ++component) {
-      const std::vector<Fingerprint>& hashes = group.hashes[component];
-      const Id id = state[component];
-      if (id >= hashes.size() || hashes[id] == 0) [[unlikely]] {
-        add_hash(group, component, id);
-        has_new_component = true;
-      }
-      key ^= hashes[id];
-    }
-    const bool is_checked = has_new_component && group.projection && group.values.contains(key);
-    if (key != group.last_key || has_new_component) update(group, key, state);
-    if (is_checked) {
-      SIM_ASSERT(evaluate(group, state) == group.last_value,
-                 "a predicate reads more than its projection");
-    }
-    bits |= group.last_value;
+    if (group.key != group.evaluated_key || has_new_component)
+      update(group, state, has_new_component);
+    bits |= group.value;
   }
   return bits;
 }

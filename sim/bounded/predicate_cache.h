@@ -24,20 +24,21 @@ class PredicateCache {
   struct Group {
     Projection projection = nullptr;
     std::vector<std::pair<const Predicate*, PropertyBits>> predicates = {};  // each with its bit
-    // Hashes of the projections, by component and Id; 0 if not computed.
-    std::vector<std::vector<Fingerprint>> hashes = {};
     boost::unordered_flat_map<Fingerprint, PropertyBits, IntegerHash> values = {};
-    Fingerprint last_key = 0;
-    PropertyBits last_value = 0;
+    Fingerprint key = 0, evaluated_key = 0;  // of `checked_`, and of `value`
+    PropertyBits value = 0;
   };
   void add(const Predicate& predicate, std::size_t bit);
-  void add_hash(Group& group, std::size_t component, Id id);
+  void add_hashes(std::size_t component, Id id);
   PropertyBits evaluate(const Group& group, std::span<const Id> state) const;
-  void update(Group& group, Fingerprint key, std::span<const Id> state) const;
+  void update(Group& group, std::span<const Id> state, bool has_new_component) const;
 
   const SystemTables& tables_;
   std::vector<Group> groups_;
-  Encoder encoder_;  // scratch
+  // By component: for each Id, the hash of its projection for each group, or 0 if not computed.
+  std::vector<std::vector<Fingerprint>> hashes_;
+  std::vector<Id> checked_;  // the last state, without its links
+  Encoder encoder_;          // scratch
 };
 
 }  // namespace slotlab::sim

@@ -31,7 +31,8 @@ PriorityScheduler::PriorityScheduler(const BoundedModel& model, TaskWorker& work
       random_(random),
       seed_(random.bits()),
       uses_every_stream_(seed_ % kEveryStreamPeriod == 0),
-      is_stalled_(model.system->link_count()) {
+      is_stalled_(model.system->link_count()),
+      link_ranks_(is_stalled_.size()) {
   for (const LinkId link : stalled_links) is_stalled_[link] = has_stalled_links_ = true;
 }
 
@@ -40,11 +41,13 @@ std::uint64_t PriorityScheduler::draw(Subject subject, std::uint64_t id, std::ui
   return mix_keys(seed_ + static_cast<std::uint64_t>(subject), id) % (max + 1);
 }
 
-std::uint64_t PriorityScheduler::rank_link(LinkId link) const {
+std::uint64_t PriorityScheduler::rank_link(LinkId link) {
+  if (link_ranks_[link] != 0) return link_ranks_[link];
   const LinkSpec& ends = model_.system->spec().links[link];
-  return kLinkBase + draw(Subject::sender, index(ends.from), kSenderSpread) +
-         draw(Subject::receiver, index(ends.to), kReceiverSpread) +
-         draw(Subject::link, link, kLinkSpread);
+  return link_ranks_[link] = static_cast<std::uint8_t>(
+             kLinkBase + draw(Subject::sender, index(ends.from), kSenderSpread) +
+             draw(Subject::receiver, index(ends.to), kReceiverSpread) +
+             draw(Subject::link, link, kLinkSpread));
 }
 
 // Failure detection takes timeouts and routine gossip, which otherwise only lengthen a walk.
@@ -61,35 +64,34 @@ std::uint64_t PriorityScheduler::rank_external(Action action) const {
 }
 
 // Lists every timer that needs a link as a heartbeat, since finding out may run a handler.
-void PriorityScheduler::list_candidates(const ScheduledState& state) {
+[[gnu::flatten]] void PriorityScheduler::list_candidates(const ScheduledState& state) {
   Stepper& stepper = worker_.scheduler.stepper();
-  std::vector<Choice> external;
-  worker_.scheduler.add_external_events(state, /*delays=*/0, external);
+  external_.clear();
+  worker_.scheduler.add_external_events(state, /*delays=*/0, external_);
+  std::erase_if(external_, [](const Choice& each) { return each.kind == Choice::Kind::resume; });
   candidates_.clear();
   weights_.clear();
-  const auto add = [&](const Choice& choice, std::uint64_t rank) {
-    candidates_.push_back(choice);
+  for (const Choice& event : external_)
+    weights_.push_back(std::uint64_t{1} << rank_external(*event.action));
+  const auto add = [&](Action action, LinkId heartbeat_link, std::uint64_t rank) {
+    candidates_.emplace_back(action, heartbeat_link);
     weights_.push_back(std::uint64_t{1} << rank);
   };
-  for (const Choice& event : external) {
-    if (event.kind != Choice::Kind::resume) add(event, rank_external(*event.action));
-  }
-  for (LinkId link = 0; link < model_.system->link_count(); ++link) {
-    if (!stepper.has_message(state, link) || !stepper.can_receive(state, link)) continue;
+  stepper.visit_deliveries(state, [&](Action delivery) {
+    const LinkId link = delivery.a();
     const bool is_late = state.is_suspended({Suspension::Kind::link, link});
     const std::uint64_t rank = rank_link(link) + (is_late ? 0 : kDeliveryBonus);
-    add({.action = Action::make(ActionKind::deliver, link)}, is_stalled_[link] ? 0 : rank);
-  }
+    add(delivery, kNoLink, is_stalled_[link] ? 0 : rank);
+  });
   const std::uint64_t timeout_base = favours_detection() ? kEarlyTimeoutBase : kLateTimeoutBase;
   for (const ActorId server : model_.servers) {
     for (const ScheduledTimer& timer : stepper.find_step_list(state, server).timers) {
       const Action action = make_step_action(server, timer.code);
       if (timer.link == kNoLink) {
         const std::uint64_t base = timer.wait_us > kMaxShortTimer.us ? timeout_base : kTimerBase;
-        add({.action = action}, base + draw(Subject::timer, action.bits, kTimerSpread));
+        add(action, kNoLink, base + draw(Subject::timer, action.bits, kTimerSpread));
       } else if (!stepper.has_message(state, timer.link) && !is_stalled_[timer.link]) {
-        const auto link = static_cast<std::uint16_t>(timer.link);
-        add({.kind = Choice::Kind::heartbeat, .link = link, .action = action}, rank_link(link));
+        add(action, timer.link, rank_link(timer.link));
       }
     }
   }
@@ -116,6 +118,7 @@ std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state,
   if (!stepper.is_heartbeat(state, ends.from, step)) return Choice{.action = send.action};
   if (!stepper.can_receive(state, send.link)) return std::nullopt;
   if (!uses_every_stream_ && needs_other_stream(state, send.link)) return std::nullopt;
+  if (stepper.is_known_no_op(state, ends.to, ends.from, step.message)) return std::nullopt;
   const CompactTransition delivery = stepper.compute_transition(state, ends.to, step.message);
   if (!worker_.routine.is_routine(state, ends.to, delivery)) return send;
   if (allows_routine && delivery.state != stepper.local_id(state, ends.to)) return send;
@@ -124,7 +127,10 @@ std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state,
 
 std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, bool allows_routine) {
   worker_.meter.add(model_.servers.size());  // for the heartbeats that are only examined
-  if (random_.below(kPriorityChangePeriod) == 0) seed_ = random_.bits();
+  if (random_.below(kPriorityChangePeriod) == 0) {
+    seed_ = random_.bits();
+    std::ranges::fill(link_ranks_, 0);
+  }
   if (favours_detection()) allows_routine = true;
   list_candidates(state);
   std::uint64_t total = std::accumulate(weights_.begin(), weights_.end(), std::uint64_t{0});
@@ -132,8 +138,13 @@ std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, boo
     std::size_t i = 0;
     for (std::uint64_t offset = random_.below(total); offset >= weights_[i]; ++i)
       offset -= weights_[i];
-    if (candidates_[i].kind != Choice::Kind::heartbeat) return candidates_[i];
-    if (const auto send = check_send(state, candidates_[i], allows_routine)) return send;
+    if (i < external_.size()) return external_[i];
+    const auto [action, link] = candidates_[i - external_.size()];
+    if (link == kNoLink) return Choice{.action = action};
+    const Choice heartbeat{.kind = Choice::Kind::heartbeat,
+                           .link = static_cast<std::uint16_t>(link),
+                           .action = action};
+    if (const auto send = check_send(state, heartbeat, allows_routine)) return send;
     total -= std::exchange(weights_[i], 0);
   }
   return std::nullopt;

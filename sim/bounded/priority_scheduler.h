@@ -24,7 +24,7 @@ class PriorityScheduler {
  private:
   enum class Subject : std::uint8_t { sender, receiver, link, timer, actor, fault, detection };
   std::uint64_t draw(Subject subject, std::uint64_t id, std::uint64_t max) const;
-  std::uint64_t rank_link(LinkId link) const;
+  std::uint64_t rank_link(LinkId link);
   std::uint64_t rank_external(Action action) const;
   bool favours_detection() const;
   bool needs_other_stream(const ScheduledState& state, LinkId link);
@@ -38,7 +38,11 @@ class PriorityScheduler {
   bool uses_every_stream_;        // for new heartbeats
   std::vector<bool> is_stalled_;  // by link
   bool has_stalled_links_ = false;
-  std::vector<Choice> candidates_;
+  std::vector<std::uint8_t> link_ranks_;  // 0 if not drawn since the priorities have changed
+  std::vector<Choice> external_;
+  // The others follow the external events, each as an action and the link of a heartbeat or
+  // kNoLink.
+  std::vector<std::pair<Action, LinkId>> candidates_;
   std::vector<std::uint64_t> weights_;  // by candidate
 };
 

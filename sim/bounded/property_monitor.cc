@@ -42,7 +42,11 @@ PropertyMonitor::PropertyMonitor(const BoundedModel& model, const SystemSpace& s
       always_(space.select_properties(Modality::always)),
       sometimes_(space.select_properties(Modality::sometimes)),
       eventually_(space.select_properties(Modality::eventually_always)),
-      leads_to_(space.select_properties(Modality::leads_to)) {}
+      leads_to_(space.select_properties(Modality::leads_to)) {
+  for (std::uint8_t i = 0; i < model.system->actor_count(); ++i) {
+    if (!contains(model.servers, ActorId{i})) other_actors_.push_back(ActorId{i});
+  }
+}
 
 void PropertyMonitor::begin_task(const KnownRuns& known) {
   known_ = known;
@@ -83,9 +87,9 @@ std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
     // Further violations are classified once per run, by check_outcome().
     if (!known_.worst[p]) record(p, {.actions = path});
   });
-  std::vector<std::uint32_t>& phases = report_.coverage.max_phase;
-  for (std::size_t i = 0; i < phases.size(); ++i) {
-    phases[i] = std::max(phases[i], stepper_.phase(state, static_cast<ActorId>(i)));
+  for (const ActorId actor : other_actors_) {
+    std::uint32_t& phase = report_.coverage.max_phase[index(actor)];
+    phase = std::max(phase, stepper_.phase(state, actor));
   }
 }
 
@@ -140,22 +144,19 @@ void PropertyMonitor::count_faults(const ScheduledState& state) {
 // other pass has a random half of the enabled actions, without faults.
 std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state, std::uint64_t schedule,
                                                std::uint64_t pass) {
-  const auto rank = [&](Action action) { return mix_keys(mix_keys(schedule, pass), action.bits); };
-  successors_.clear();
-  space_.expand(state.components, state.fingerprint, successors_);
-  std::vector<Action> actions;
-  for (const Successors::Entry& entry : successors_.entries) {
-    const bool is_planned = pass == 0
-                                ? entry.fairness != kUnfair
-                                : !is_fault(entry.action.kind()) && rank(entry.action) % 2 == 0;
-    if (is_planned) actions.push_back(entry.action);
-  }
+  const std::uint64_t seed = mix_keys(schedule, pass);
+  std::vector<std::pair<std::uint64_t, Action>> ranked;
+  std::optional<Action> first;
+  stepper_.visit_actions(state, [&](Action action, bool is_fair) {
+    if (!first) first = action;
+    const std::uint64_t rank = mix_keys(seed, action.bits);
+    if (pass == 0 ? is_fair : !is_fault(action.kind()) && rank % 2 == 0)
+      ranked.emplace_back(rank, action);
+  });
   // As in sim/liveness, a run ends only if no action at all is enabled.
-  if (pass == 0 && actions.empty() && !successors_.entries.empty()) {
-    actions.push_back(successors_.entries[0].action);
-  }
-  if (schedule != 0) std::ranges::sort(actions, {}, rank);
-  return actions;
+  if (pass == 0 && ranked.empty() && first) return {*first};
+  if (schedule != 0) std::ranges::sort(ranked, [](auto& a, auto& b) { return a.first < b.first; });
+  return map_to_vector(ranked, [](const auto& each) { return each.second; });
 }
 
 // Pass 0 takes each fair action that is enabled at its start, unless it is disabled when its turn

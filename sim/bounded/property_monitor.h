@@ -102,7 +102,7 @@ class PropertyMonitor {
   // Sets of properties, one bit each.
   const std::uint32_t always_, sometimes_, eventually_, leads_to_;
   std::map<std::pair<Fingerprint, std::size_t>, std::string> blocking_bounds_;  // a cache
-  Successors successors_;
+  std::vector<ActorId> other_actors_;  // A server has no phases.
 
   // The current task.
   KnownRuns known_;

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "sim/bounded/bounded_search.h"
-#include "sim/bounded/stepper.h"
+#include "sim/statespace/stepper.h"
 
 namespace slotlab::sim {
 

@@ -157,6 +157,7 @@ class TimedDriver::Impl {
   }
 
   std::span<const ActorId> touched() const { return touched_; }
+  std::span<const ActorId> changed() const { return changed_; }
   std::uint64_t count_events() const { return events_; }
   Instant now() const { return now_; }
   std::optional<Instant> next_due() const {
@@ -361,13 +362,15 @@ class TimedDriver::Impl {
 
   // Returns true if the event has changed the canonical encoding of an actor that it touched.
   bool detect_changes() {
-    bool any = false;
+    changed_.clear();
     for (const ActorId id : touched_) {
-      std::string encoded = encode_actor(world_.actor(id));
-      any = any || encoded != encodings_[index(id)];
-      encodings_[index(id)] = std::move(encoded);
+      encoder_.clear();
+      world_.actor(id).encode(encoder_);
+      if (encoder_.view() == encodings_[index(id)]) continue;
+      encodings_[index(id)] = encoder_.view();
+      changed_.push_back(id);
     }
-    return any;
+    return !changed_.empty();
   }
 
   void check_round_complete() {
@@ -389,7 +392,8 @@ class TimedDriver::Impl {
   LinkClocks links_;
   StepTimers steps_;
   World::Event plain_event_, traced_event_;
-  std::vector<ActorId> touched_;
+  std::vector<ActorId> touched_, changed_;
+  Encoder encoder_;                       // scratch
   std::vector<Activity> activities_;      // By actor.
   std::vector<std::string> encodings_;    // The last seen of each, if quiescence ends the run.
   std::optional<Instant> settled_since_;  // End of the timer round after the last change.
@@ -417,6 +421,8 @@ void TimedDriver::queue_call(ActorId from, ActorId to, MessagePtr message, Durat
 void TimedDriver::discard_unsent(ActorId sender) { impl_->discard_unsent(sender); }
 
 std::span<const ActorId> TimedDriver::touched() const { return impl_->touched(); }
+
+std::span<const ActorId> TimedDriver::changed() const { return impl_->changed(); }
 
 std::uint64_t TimedDriver::count_events() const { return impl_->count_events(); }
 

@@ -89,7 +89,9 @@ class TimedDriver {
   // Drops the messages that have not left `sender` yet; see TimedOptions::send_time.
   void discard_unsent(ActorId sender);
   std::span<const ActorId> touched() const;  // The actors whose handlers ran in the last event.
-  std::uint64_t count_events() const;        // Since the start.
+  // Those of them whose state has changed. REQUIRES: TimedOptions::quiescence_period.
+  std::span<const ActorId> changed() const;
+  std::uint64_t count_events() const;  // Since the start.
   Instant now() const;
   std::optional<Instant> next_due() const;  // nullopt if nothing is scheduled.
 

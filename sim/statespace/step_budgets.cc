@@ -2,12 +2,12 @@
 // without limit, so the run is continued with the budgets lifted and without further faults. If it
 // recovers, the state is not a liveness counterexample. See "Exhausted budgets" in
 // docs/internals/search.md.
+#include <mutex>
+#include <numeric>
 #include <optional>
-#include <shared_mutex>
 
-#include "sim/base/ranges.h"
 #include "sim/random/random.h"
-#include "sim/statespace/system_tables.h"
+#include "sim/statespace/stepper.h"
 
 namespace slotlab::sim {
 namespace {
@@ -15,10 +15,6 @@ namespace {
 constexpr int kMaxRetries = 32;  // budgeted steps in one continuation
 constexpr int kMaxContinuationEvents = 50'000;
 constexpr int kStableEvents = 200;  // how long the goal of eventually-always must stay true
-
-const EnabledStep& find_step(const World& world, Action action) {
-  return *find_by(world.enabled_steps(action.actor()), &EnabledStep::code, action.b());
-}
 
 // Returns the index of an exhausted budget that alone disables a fair step.
 std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
@@ -39,75 +35,102 @@ std::optional<std::size_t> find_blocking_budget(const SystemTables& tables,
   return std::nullopt;
 }
 
-// Returns a world in `state` in which every step budget has kMaxRetries uses left.
-World refill_budgets(const SystemTables& tables, std::span<const std::uint32_t> state) {
-  const StateView view(tables, state);
-  SystemSpec spec = tables.system.spec();
+std::shared_ptr<const System> raise_budgets(const System& system) {
+  SystemSpec spec = system.spec();
   for (StepBudget& budget : spec.step_budgets) budget.max_count = kMaxRetries;
-  for (std::size_t i = 0; i < spec.actors.size(); ++i) {
-    spec.actors[i] = view.actor(static_cast<ActorId>(i)).clone();
-  }
-  Environment environment = view.environment();
-  std::ranges::fill(environment.steps_used, 0);
-  std::vector<std::vector<MessagePtr>> links(tables.links.size());
-  for (LinkId link = 0; link < links.size(); ++link) {
-    for (const Id item :
-         tables.links[link].channel_states[state[tables.link_component(link)]].items) {
-      const Id message = tables.cache.input(tables.receivers[link], item).message;
-      links[link].push_back(tables.cache.message(message));
-    }
-  }
-  return {std::make_shared<const System>(std::move(spec)), std::move(environment),
-          std::move(links)};
-}
-
-// Runs a benign schedule: rounds of all fair actions in a random order, in which a message arrives
-// as soon as it is sent. Returns true if `goal` becomes true and stays so for `duration` events or
-// until the run ends.
-bool recovers(World& world, const Predicate& goal, int duration) {
-  Random random(1);
-  std::vector<Action> deliveries, round;
-  int true_for = 0;
-  for (int events = 0, retries = 0; events < kMaxContinuationEvents && retries < kMaxRetries;) {
-    if (deliveries.empty() && round.empty()) {
-      for (const Action action : world.enabled_actions()) {
-        const bool is_fair = action.kind() == ActionKind::step ? find_step(world, action).fair
-                                                               : !is_fault(action.kind());
-        if (is_fair) (action.kind() == ActionKind::deliver ? deliveries : round).push_back(action);
-      }
-    }
-    std::vector<Action>& due = deliveries.empty() ? round : deliveries;
-    if (due.empty()) break;
-    std::swap(due[static_cast<std::size_t>(random.below(due.size()))], due.back());
-    const Action next = due.back();
-    // A link stays due until it is empty.
-    const bool is_enabled = world.is_enabled(next);
-    if (!is_enabled || next.kind() != ActionKind::deliver) due.pop_back();
-    if (!is_enabled) continue;
-    if (next.kind() == ActionKind::step && find_step(world, next).budget != kNoBudget) ++retries;
-    for (const LinkId link : world.take(next, TraceLevel::none).sent_on)
-      deliveries.push_back(Action::make(ActionKind::deliver, link));
-    ++events;
-    true_for = goal(world) ? true_for + 1 : 0;
-    if (true_for == duration) break;
-  }
-  return true_for > 0;
+  return std::make_shared<const System>(std::move(spec));
 }
 
 }  // namespace
+
+// The continuations share their transitions. They have tables of their own, because those of the
+// search tell which states and bounds it has reached.
+class SystemSpace::Retrier {
+ public:
+  explicit Retrier(const SystemTables& searched)
+      : searched_(searched), tables_(raise_budgets(searched.system), {}, {}) {}
+
+  // Runs a benign schedule from `stuck`: rounds of all fair actions in a random order, in which a
+  // message arrives as soon as it is sent. Returns true if `goal` becomes true and stays so for
+  // `duration` events or until the run ends.
+  bool recovers(std::span<const Id> stuck, const Predicate& goal, int duration) {
+    GlobalState state = refill_budgets(stuck);
+    Random random(1);
+    std::vector<Action> deliveries, round;
+    std::optional<Fingerprint> evaluated;
+    bool is_true = false;
+    int true_for = 0;
+    for (int events = 0; events < kMaxContinuationEvents && count_retries(state) < kMaxRetries;) {
+      deliveries.clear();
+      stepper_.visit_deliveries(state, [&](Action action) { deliveries.push_back(action); });
+      if (deliveries.empty() && round.empty()) {
+        stepper_.visit_actions(state, [&](Action action, bool is_fair) {
+          if (is_fair) round.push_back(action);
+        });
+      }
+      std::vector<Action>& due = deliveries.empty() ? round : deliveries;
+      if (due.empty()) break;
+      std::swap(due[static_cast<std::size_t>(random.below(due.size()))], due.back());
+      const Action next = due.back();
+      due.pop_back();
+      if (!stepper_.is_enabled(state, next)) continue;
+      stepper_.take(state, next);
+      ++events;
+      if (const Fingerprint key = tables_.check_key(state.components); key != evaluated) {
+        is_true = goal(StateView(tables_, state.components));
+        evaluated = key;
+      }
+      true_for = is_true ? true_for + 1 : 0;
+      if (true_for == duration) break;
+    }
+    return true_for > 0;
+  }
+
+ private:
+  int count_retries(const GlobalState& state) const {
+    const std::vector<std::uint8_t>& used = stepper_.environment(state).environment.steps_used;
+    return std::accumulate(used.begin(), used.end(), 0);
+  }
+
+  // Returns `stuck` in the own tables, and with no step budget used.
+  GlobalState refill_budgets(std::span<const Id> stuck) {
+    const StateView view(searched_, stuck);
+    Environment environment = view.environment();
+    std::ranges::fill(environment.steps_used, 0);
+    GlobalState state{{tables_.intern(environment)}};
+    for (std::uint8_t i = 0; i < tables_.actors.size(); ++i)
+      state.components.push_back(tables_.intern(ActorId{i}, view.actor(ActorId{i})));
+    std::vector<MessagePtr> messages;
+    for (LinkId link = 0; link < tables_.links.size(); ++link) {
+      messages.clear();
+      const Id channel = stuck[searched_.link_component(link)];
+      for (const Id item : searched_.links[link].channel_states[channel].items) {
+        const ActorInput& input = searched_.cache.input(searched_.receivers[link], item);
+        messages.push_back(searched_.cache.message(input.message));
+      }
+      state.components.push_back(tables_.intern_messages(link, messages));
+    }
+    return state;  // Nothing reads its fingerprint.
+  }
+
+  const SystemTables& searched_;
+  SystemTables tables_;
+  WorkMeter meter_;
+  Stepper stepper_{tables_, meter_};
+};
 
 bool SystemSpace::has_step_budgets() const { return !system().spec().step_budgets.empty(); }
 
 std::string SystemSpace::find_blocking_bound(std::span<const std::uint32_t> state,
                                              std::size_t property) const {
-  const std::shared_lock lock(tables_->mutex);
+  const std::lock_guard lock(tables_->mutex);
   const auto budget = find_blocking_budget(*tables_, state);
   if (!budget) return {};
   const Property& checked = tables_->properties[property];
-  World world = refill_budgets(*tables_, state);
+  if (!retrier_) retrier_ = std::make_shared<Retrier>(*tables_);
   const bool has_recovered = checked.modality == Modality::leads_to
-                                 ? recovers(world, checked.then, 1)
-                                 : recovers(world, checked.holds, kStableEvents);
+                                 ? retrier_->recovers(state, checked.then, 1)
+                                 : retrier_->recovers(state, checked.holds, kStableEvents);
   if (!has_recovered) return {};
   return system().bounds()[system().spec().faults.size() + *budget].name;
 }

@@ -53,18 +53,10 @@ std::vector<std::uint32_t> SystemSpace::intern_state(const World& world) const {
   const std::lock_guard lock(tables.mutex);
   std::vector<std::uint32_t> state;
   state.push_back(tables.intern(world.environment()));
-  for (std::size_t a = 0; a < tables.actors.size(); ++a) {
-    const ActorId id{static_cast<std::uint8_t>(a)};
-    state.push_back(tables.register_state(id, tables.cache.intern(id, world.actor(id).clone())));
-  }
-  for (LinkId link = 0; link < tables.links.size(); ++link) {
-    std::vector<Id> items;
-    for (const MessagePtr& message : world.link(link)) {
-      const ActorInput input{ActorInput::Kind::delivery, link, tables.cache.intern(message)};
-      items.push_back(tables.cache.intern(tables.receivers[link], input));
-    }
-    state.push_back(tables.intern(link, items));
-  }
+  for (std::uint8_t a = 0; a < tables.actors.size(); ++a)
+    state.push_back(tables.intern(ActorId{a}, world.actor(ActorId{a})));
+  for (LinkId link = 0; link < tables.links.size(); ++link)
+    state.push_back(tables.intern_messages(link, world.link(link)));
   return state;
 }
 
@@ -200,8 +192,7 @@ std::uint64_t SystemSpace::memory_bytes() const {
   for (const ActorTable& table : tables.actors) {
     for (const auto& transitions : table.dense)
       sum += sizeof(CompactTransition) * transitions.capacity() + 64;
-    sum += sizeof(CompactTransition) * table.sparse.capacity() + 20 * table.sparse_ids.size() +
-           64 * table.outputs.size() + 20 * table.action_set_ids.size() +
+    sum += 40 * table.sparse.size() + 64 * table.outputs.size() + 20 * table.action_set_ids.size() +
            120 * table.action_sets.size();
   }
   for (const LinkTable& table : tables.links) {

@@ -60,7 +60,9 @@ class SystemSpace : public Space {
 
  private:
   friend class DelayScheduler;  // computes single transitions instead of all successors
+  class Retrier;                // step_budgets.cc
   std::unique_ptr<SystemTables> tables_;
+  mutable std::shared_ptr<Retrier> retrier_;  // created on first use, under the lock of the tables
 };
 
 }  // namespace slotlab::sim

@@ -112,6 +112,17 @@ Id SystemTables::intern(LinkId link, const std::vector<Id>& items) {
   return id;
 }
 
+Id SystemTables::intern(ActorId actor, const Actor& value) {
+  return register_state(actor, cache.intern(actor, value));
+}
+
+Id SystemTables::intern_messages(LinkId link, std::span<const MessagePtr> messages) {
+  return intern(link, map_to_vector(messages, [&](const MessagePtr& message) {
+                  return cache.intern(receivers[link],
+                                      {ActorInput::Kind::delivery, link, cache.intern(message)});
+                }));
+}
+
 std::uint16_t SystemTables::intern_fairness_class(Action action) {
   const auto next = static_cast<std::uint16_t>(links.size() + fairness_ids.size());
   return fairness_ids.try_emplace(action.bits, next).first->second;
@@ -139,8 +150,7 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
     if (dense.size() <= input) dense.resize(input + 1);
     dense[input] = compact;
   } else {
-    table.sparse_ids.emplace(pair_key(state, input), static_cast<Id>(table.sparse.size()));
-    table.sparse.push_back(compact);
+    table.sparse.emplace(pair_key(state, input), compact);
   }
 }
 

@@ -92,8 +92,7 @@ struct ActorTable {
   // dense[state][input] holds the transitions for inputs below kDenseInputs. A dense table of all
   // (state, input) pairs would be too large.
   std::vector<std::vector<CompactTransition>> dense;
-  IdMap sparse_ids;  // (state, input) -> index into sparse
-  std::vector<CompactTransition> sparse;
+  boost::unordered_flat_map<std::uint64_t, CompactTransition, IntegerHash> sparse;  // the others
   std::vector<std::vector<InternedOutput>> outputs;
   std::vector<std::vector<Id>> dense_action_sets;  // [state][environment] -> index or kUnknown
   IdMap action_set_ids;  // (environment, state) -> index, from kDenseEnvironments upwards
@@ -134,7 +133,9 @@ struct SystemTables {
   // state vector.
   Id register_state(ActorId actor, Id state);
   Id intern(const Environment& environment);
+  Id intern(ActorId actor, const Actor& value);  // registers a copy
   Id intern(LinkId link, const std::vector<Id>& items);
+  Id intern_messages(LinkId link, std::span<const MessagePtr> messages);
   std::uint16_t intern_fairness_class(Action action);  // for a step or a recovery
 
   // Cache miss handlers; require the exclusive lock.
@@ -164,8 +165,8 @@ struct SystemTables {
                  ? &transitions[input]
                  : nullptr;
     }
-    const auto found = table.sparse_ids.find(pair_key(state, input));
-    return found == table.sparse_ids.end() ? nullptr : &table.sparse[found->second];
+    const auto found = table.sparse.find(pair_key(state, input));
+    return found == table.sparse.end() ? nullptr : &found->second;
   }
   // Serializes a miss so that another MPI rank can compute the same entry (Successors::missing).
   std::string encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
@@ -212,7 +213,7 @@ class StateView final : public SystemView {
   StateView(const SystemTables& tables, std::span<const std::uint32_t> state)
       : tables_(tables), state_(state) {}
   const Actor& actor(ActorId id) const override {
-    return *tables_.cache.state(id, state_[tables_.state_component(id)]).actor;
+    return tables_.cache.value(id, state_[tables_.state_component(id)]);
   }
   const Environment& environment() const override {
     return tables_.environments[state_[0]].environment;

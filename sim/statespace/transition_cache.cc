@@ -11,10 +11,10 @@ namespace slotlab::sim {
 TransitionCache::TransitionCache(std::shared_ptr<const System> system)
     : system_(std::move(system)), actors_(system_->actor_count()) {}
 
-Id TransitionCache::intern(ActorId actor, std::unique_ptr<const Actor> value) {
-  std::string bytes = encode_actor(*value);
+Id TransitionCache::intern(ActorId actor, const Actor& value) {
+  std::string bytes = encode_actor(value);
   const Id* const known = find_or_null(actors_[index(actor)].state_ids, bytes);
-  return known ? *known : add_state(actor, std::move(value), std::move(bytes));
+  return known ? *known : add_state(actor, value.clone(), std::move(bytes));
 }
 
 Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
@@ -37,6 +37,7 @@ Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
     }
   }
   state.bytes = std::move(bytes);
+  table.values.push_back(value.get());
   state.actor = std::move(value);
   const auto id = static_cast<Id>(table.states.size());
   table.state_ids.emplace(table.states.emplace_back(std::move(state)).bytes, id);
@@ -101,11 +102,12 @@ Id TransitionCache::compute_next_state(ActorId actor, Id state, Id input, Effect
   const LocalState& before = table.states[state];
   if (std::exchange(table.copied_state, kUnknown) != state) table.copy = before.actor->clone();
   run_handler(actor, *table.copy, input, effects);
+  if (table.copy->is_unchanged_from(*before.actor)) return table.copied_state = state;
   encoder_.clear();
   table.copy->encode(encoder_);
-  if (encoder_.view() == before.bytes) return table.copied_state = state;
-  const Id* const known = find_or_null(table.state_ids, encoder_.view());
-  return known ? *known : add_state(actor, std::move(table.copy), encoder_.str());
+  if (const Id* const known = find_or_null(table.state_ids, encoder_.view()))
+    return table.copied_state = *known;
+  return add_state(actor, std::move(table.copy), encoder_.str());
 }
 
 LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id input) {

@@ -69,7 +69,7 @@ class TransitionCache {
   explicit TransitionCache(std::shared_ptr<const System> system);
 
   // Returns the Id of a local state, input or message, allocating one if the value is new.
-  Id intern(ActorId actor, std::unique_ptr<const Actor> value);
+  Id intern(ActorId actor, const Actor& value);
   Id intern(ActorId actor, const ActorInput& input);
   Id intern(const MessagePtr& message);
 
@@ -85,6 +85,7 @@ class TransitionCache {
   std::size_t message_count() const { return messages_.size(); }
   std::uint64_t memory_bytes() const;
   const LocalState& state(ActorId actor, Id id) const { return actors_[index(actor)].states[id]; }
+  const Actor& value(ActorId actor, Id id) const { return *actors_[index(actor)].values[id]; }
   const ActorInput& input(ActorId actor, Id id) const { return actors_[index(actor)].inputs[id]; }
   const MessagePtr& message(Id id) const { return messages_[id]; }
   // Returns the message of an input. REQUIRES: the input has a message.
@@ -95,6 +96,7 @@ class TransitionCache {
  private:
   struct PerActor {
     std::deque<LocalState> states;
+    std::vector<const Actor*> values;  // of `states`, in fewer cache lines
     boost::unordered_flat_map<std::string_view, Id, BytesHash> state_ids;  // by LocalState::bytes
     // A copy of one state. Most inputs change nothing, so the next handler can run on it again.
     std::unique_ptr<Actor> copy;

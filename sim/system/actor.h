@@ -211,6 +211,9 @@ class Actor : public Process {
   virtual std::unique_ptr<Actor> clone() const = 0;
   // Writes a canonical encoding: two local states are equal if and only if their encodings are.
   virtual void encode(Encoder& out) const = 0;
+  // Whether it is still equal to the actor that it is a clone of. It may return false if in doubt,
+  // and is worth defining only if that is much faster than encode().
+  virtual bool is_unchanged_from(const Actor& /*original*/) const { return false; }
   // Describes a behaviour that the real system has in this local state and the actor lacks, or
   // returns "". The runs that a search finds remain valid, but their absence proves nothing.
   virtual std::string describe_omission() const { return {}; }

@@ -8,6 +8,7 @@ thread. Exits with status 1 if a target is missed, and with 2 if a measurement f
 import argparse
 import collections
 import concurrent.futures
+import functools
 import json
 import os
 import pathlib
@@ -16,11 +17,11 @@ import subprocess
 import sys
 import tempfile
 
+import interfaces
 import real_reshards
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-REPEAT = 3
 NO_SLOWER = 1.1  # with a margin for noise
 
 Usage = collections.namedtuple("Usage", "seconds mib output")  # CPU time and peak memory
@@ -32,8 +33,11 @@ def require(condition, message):
         raise ValueError(message)
 
 
-def measure(command):
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+def measure(command, client=None):
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          text=True) as process:
+        if client:
+            client(process)
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
     status = os.waitstatus_to_exitcode(status)
@@ -45,14 +49,22 @@ def pin_thread():
     os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
 
 
-def measure_pair(*commands):
+def is_noisy(rounds):
+    """A short command needs many rounds, and one of a minute only one."""
+    seconds = sum(pair[1].seconds for pair in rounds)
+    return seconds < 1 or (len(rounds) < 3 and seconds < 20)
+
+
+def measure_pair(*commands, client=None):
     """Returns the usage of two commands in the round that has the median ratio.
 
     The speed of a virtual machine changes within seconds, so they share one core at the same time.
     """
     with concurrent.futures.ThreadPoolExecutor(2, initializer=pin_thread) as pool:
-        rounds = [list(pool.map(measure, commands)) for _ in range(REPEAT)]
-    return sorted(rounds, key=lambda pair: pair[0].seconds / pair[1].seconds)[REPEAT // 2]
+        rounds = []
+        while is_noisy(rounds):
+            rounds.append(list(pool.map(functools.partial(measure, client=client), commands)))
+    return sorted(rounds, key=lambda pair: pair[0].seconds / pair[1].seconds)[len(rounds) // 2]
 
 
 def make_check(program, *args):
@@ -114,6 +126,17 @@ def compare_timed_runs(program, baseline):
         yield Row(f"timed run of {name}", "s", own, old, NO_SLOWER)
 
 
+def compare_interfaces(program, baseline):
+    for name, args, client in interfaces.list_cases():
+        own, old = measure_pair([program, *args], [baseline, *args], client=client)
+        yield Row(name, "s", own.seconds, old.seconds, NO_SLOWER)
+    stories = [interfaces.build_stories(*each) for each in ((program, "own"), (baseline, "old"))]
+    for masters, seeds in ((3, 20), (12, 4)):
+        own, old = measure_pair(*([each, str(masters), str(seeds)] for each in stories))
+        yield Row(f"TestCluster, {2 * masters} nodes", "s", own.seconds / seeds,
+                  old.seconds / seeds, NO_SLOWER)
+
+
 def is_met(row):
     return row.own <= row.target * row.reference
 
@@ -145,7 +168,8 @@ def main():
             sections = {
                 "SPIN": [*compare_with_spin(program)],
                 "Commit 822612aa": [*compare_searches(program, baseline),
-                                    *compare_timed_runs(program, baseline)],
+                                    *compare_timed_runs(program, baseline),
+                                    *compare_interfaces(program, baseline)],
                 "Six Redis servers in real time": [*compare_with_servers(program, options.server)],
             }
         except (OSError, ValueError, subprocess.CalledProcessError) as error:

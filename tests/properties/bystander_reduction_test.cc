@@ -69,7 +69,7 @@ TEST(BystanderReduction, PreservesScenarioVerdicts) {
   for (const std::string& file : files) {
     for (const std::string& dialect : read_scenario_dialects(file)) {
       slotlab::CheckTarget target = slotlab::load_target(file, dialect, {});
-      slotlab::prune_bystanders(target);
+      slotlab::reduce_search(target);
       if (target.pruned_nodes.empty()) continue;
       SCOPED_TRACE(file + " " + dialect + ": " + target.kept_nodes);
       ++reducible;
@@ -168,7 +168,7 @@ RC_GTEST_PROP(BystanderReduction, PreservesVerdictsOfRandomClusters, ()) {
   const std::string text = random_cluster();
   RC_LOG() << text;
   slotlab::CheckTarget target = slotlab::parse_target("random", text, {}, {});
-  slotlab::prune_bystanders(target);
+  slotlab::reduce_search(target);
   const bool is_reduced = !target.pruned_nodes.empty();
   RC_PRE(is_reduced);
   const slotlab::CheckResult reduced = check_with_limit(target);

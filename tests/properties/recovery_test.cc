@@ -202,7 +202,7 @@ faults: [{{{}}}]
     for (const char* key : {"k1", "new"}) {
       CheckTarget target = parse_target("t", fmt::format(kScenario, epoch, 5 - epoch, key, fault),
                                         dialect, SearchKind::exact);
-      prune_bystanders(target);
+      reduce_search(target);
       RecoverySearch(target, kind, findings).search(delays);
     }
   }

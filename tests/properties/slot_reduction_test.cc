@@ -195,11 +195,14 @@ void compare_searches(Tally& tally) {
   const std::string text = OperationGenerator().generate();
   RC_LOG() << text;
   const Scenario whole = scenario::load_text(text, "random");
-  CheckTarget reduced = make_target(whole, {}, {}, {.max_selectable_slots = 0});
-  RC_PRE(!reduced.kept_slots.empty());
-  prune_bystanders(reduced);
+  const Scenario written_out = expand_ranges(whole);
+  const bool is_written_out = !find_repeated_slots(written_out).classes.empty() && one_in(3);
+  CheckTarget reduced =
+      make_target(is_written_out ? written_out : whole, {}, {}, {.max_selectable_slots = 0});
+  RC_PRE(is_written_out || !reduced.kept_slots.empty());
+  reduce_search(reduced);
   RC_LOG() << "\nis reduced to\n\n" << to_yaml(*reduced.scenario);
-  const CheckTarget unreduced = make_target(expand_ranges(whole));
+  const CheckTarget unreduced = make_target(written_out);
   RC_ASSERT(!unreduced.unreduced);
   const Answer expected = find_answer(unreduced), found = find_answer(reduced);
   RC_LOG() << answer_name(found) << ", but in the whole scenario " << answer_name(expected);

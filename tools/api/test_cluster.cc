@@ -454,8 +454,6 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
     finish();
     if (!stop.empty()) add_line("the procedure stops " + stop);
     if (get_operator().state().is_error_unmodelled) throw InputError(describe_unmodelled(stop));
-    if (execution.traffic().has_exceeded_limit())
-      throw InputError("the clients send too many commands");
     require_sound_run();
     return {stop};
   }
@@ -566,6 +564,8 @@ class TestCluster::Impl final : private TestRun, private steps::MonitoredExecuto
       const cluster::ServerFailure& failure = nodes->failures().front();
       throw InputError(fmt::format("the server {} has failed: {}", failure.node, failure.summary));
     }
+    if (context.is_exhausted())
+      throw InputError("the test ends: " + execution.describe_exhaustion());
     if (!problem_.empty()) throw InputError(std::exchange(problem_, {}));
     if (const std::string change = nodes->describe_membership_change(); !change.empty())
       throw InputError("the model is inexact from here on: " + change + "; give a 'server'");

@@ -53,6 +53,27 @@ expect: data loss
             break
 
 
+@pytest.mark.no_sanitize
+@pytest.mark.parametrize("seed, status", [(15, 1), (21, 3)], ids=["failure", "unmodelled"])
+def test_a_time_limit_never_clears_what_fewer_runs_have_shown(slotlab, tmp_path, seed, status):
+    """The walks are the same with and without a limit, which only ends them sooner."""
+    args = ("fuzz", "--seed", seed, "--threads", 1)
+    known = slotlab.json(*args, "--count", 1, "--runs", 36, status=status)["statistics"]["runs"]
+    for limit in (round(4 * 1.3**exponent) for exponent in range(16)):
+        result = slotlab.run(*args, "--json", "--max-time", f"{limit}ms", "--out", tmp_path)
+        counts = json.loads(result.stdout)["statistics"]
+        assert result.returncode in (0, 1, 3)
+        assert result.returncode != 0 or (counts["scenarios"] == 1 and 0 < counts["runs"] < 3 * known)
+
+
+@pytest.mark.no_sanitize
+@pytest.mark.parametrize("seed, dialect", [(32, "valkey-9"), (3, "redis-8")])
+def test_a_loss_is_reported_and_saved_beside_milder_failures(slotlab, seed, dialect):
+    report = slotlab.json("fuzz", "--seed", seed, "--count", 1, "--dialect", dialect, status=1)
+    assert report["findings"][0]["property"] == "no-key-loss"
+    assert "no-key-loss" in report["findings"][0]["scenario"]
+
+
 def interrupt_endless_runs(slotlab, *args):
     command = [slotlab.path, *ENDLESS, "--max-time", f"{HANG_SECONDS}s", *args]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:

@@ -1,27 +1,13 @@
 """Tests dumps of more nodes than a search or a simulation holds, and --slots with --to."""
 
+import json
 import subprocess
 
 import pytest
 
-from harness import flatten
+from harness import flatten, make_dump, name_address
 
 pytestmark = pytest.mark.check_options("--no-frequency", "--delays", "0")
-
-
-def name_address(shard, replica=0):
-    return f"10.{replica}.{shard // 200}.{shard % 200}:6379"
-
-
-def make_dump(shards):
-    """Returns equal shards with one replica each, in the order of their slots."""
-    lines = []
-    for i in range(shards):
-        slots = f"{i * 16384 // shards}-{(i + 1) * 16384 // shards - 1}"
-        flags = "master" if i else "myself,master"
-        lines.append(f"{i:040x} {name_address(i)}@16379 {flags} - 0 0 {i + 1} connected {slots}\n")
-        lines.append(f"f{i:039x} {name_address(i, 1)}@16379 slave {i:040x} 0 0 {i + 1} connected\n")
-    return "".join(lines)
 
 
 @pytest.mark.parametrize("shards", [3, 128, 512])
@@ -40,6 +26,21 @@ def test_a_large_dump_keeps_the_nodes_that_options_name(slotlab, write_file):
     report = flatten(slotlab.output("check", *args, "--crash", name_address(400, 1)))
     assert "30 of 512 shards" in report
     assert all(name_address(shard) in report for shard in (300, 400, 511))
+
+
+@pytest.mark.long
+@pytest.mark.no_sanitize
+def test_120_nodes_get_a_notice_and_20_timed_runs(timed, write_file):
+    args = ("--nodes", write_file(make_dump(60), "nodes.txt"), "--crash", "B", "--delays", 0)
+    result = timed.run("check", *args, "--json")
+    assert "timed runs of 120 nodes" in flatten(result.stderr)
+    assert json.loads(result.stdout)["timed_runs"]["runs"] >= 20
+
+
+@pytest.mark.no_sanitize
+def test_a_search_of_too_many_nodes_is_no_all_clear(slotlab, write_file):
+    args = ("--nodes", write_file(make_dump(60), "nodes.txt"), "--crash", "none", "--no-reduction")
+    assert "a search holds about 100" in flatten(slotlab.output("check", *args, status=3))
 
 
 def test_limits_are_named(slotlab, write_file):

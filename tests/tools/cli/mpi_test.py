@@ -3,10 +3,11 @@
 import json
 import os
 import subprocess
+import sys
 
 import pytest
 
-from harness import ROOT
+from harness import ROOT, make_dump
 
 MPIRUN = ["mpirun", "--quiet", "--oversubscribe", "--mca", "mpi_yield_when_idle", "1", "-n"]
 ALLOW_ROOT = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1"}
@@ -99,3 +100,32 @@ def test_ranks_share_a_comparison(slotlab, pytestconfig):
     assert report["findings"]
     for ranks in pytestconfig.getoption("ranks").split(","):
         assert run_ranks(slotlab, args, ranks) == (status, report)
+
+
+def run_on_two_hosts(slotlab, *args):
+    """Returns the status, the output, and the bytes that have gone from one host to the other."""
+    result = subprocess.run(
+        ["unshare", "--map-root-user", "--net", "--mount", sys.executable,
+         ROOT / "tests/tools/cli/two_hosts.py", slotlab.path, *args],
+        capture_output=True, text=True, check=False)
+    assert result.returncode in (0, 1) and result.stdout, result.stderr
+    return result.returncode, result.stdout, int(result.stderr.split()[-1])
+
+
+def test_two_hosts_share_an_exhaustive_search(slotlab):
+    args = ("check", "textbook:two-phase-commit/7")
+    status, output, received = run_on_two_hosts(slotlab, *args, "--json")
+    states = 2**7 + 4**7 + 6**7  # the published count
+    assert (status, json.loads(output)["states"]) == (0, states)
+    assert received > states
+    args = ("check", "network/two-streams", "--max-states", "20M")
+    alone = slotlab.run(*args)
+    assert run_on_two_hosts(slotlab, *args)[:2] == (alone.returncode, alone.stdout)
+
+
+def test_two_hosts_share_the_timed_runs_of_a_large_cluster(slotlab, write_file):
+    dump = write_file(make_dump(60), "nodes.txt")
+    args = ("check", "--nodes", str(dump), "--crash", "B", "--delays", "0", "--runs", "8")
+    alone = slotlab.run(*args)
+    assert "8 " in alone.stdout.splitlines()[0]
+    assert run_on_two_hosts(slotlab, *args)[:2] == (alone.returncode, alone.stdout)

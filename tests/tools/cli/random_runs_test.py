@@ -1,6 +1,7 @@
 """Random runs on a binary. DEBUG and ordinary commands provoke each kind of failure."""
 
 import json
+import re
 import shlex
 
 import pytest
@@ -104,6 +105,14 @@ def test_failure_of_the_old_binary_is_only_counted(compare, script, live_options
 def test_script_that_tests_nothing_is_not_cleared_by_the_old_binary(compare, script, live_options):
     report = compare(script("{to: A, send: CLUSTER SETSLOTT}"), live_options.server, status=3)
     assert any("step 1" in each or "script" in each for each in report["unchecked"])
+
+
+@pytest.mark.parametrize("compares", [False, True])
+def test_script_that_stops_is_not_listed_as_done(slotlab, script, live_options, compares):
+    args = ["--server", live_options.server] + ["--against", live_options.server] * compares
+    path = script("{to: B, send: CLUSTER SETSLOT 7 MIGRATING A}")
+    text = slotlab.output("check", path, "--runs", 2, *args, status=3)
+    assert re.findall(r"(?m)^[ \d]+ (done|unfinished|unknown) ", text) in (["unfinished"], ["unknown"])
 
 
 @pytest.mark.parametrize("old, other", [("b", "{b}2"), ("{f}string1", "{f}list1")])

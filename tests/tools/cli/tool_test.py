@@ -9,7 +9,7 @@ import xml.etree.ElementTree as xml
 
 import pytest
 
-from harness import HANG_SECONDS, ROOT, SIX_NODES, THREE_NODES
+from harness import HANG_SECONDS, ROOT, SIX_NODES, THREE_NODES, flatten
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -50,6 +50,13 @@ def run_with_faults(slotlab, *faults, bug=()):
     status, report = run_controller(slotlab, "--rerun", "--seeds", 1, *options, bug=bug)
     (run,) = report["runs"] if faults else report["baselines"]
     return status, run
+
+
+@pytest.mark.no_sanitize
+def test_no_row_denies_a_loss_that_was_not_checked(slotlab):
+    args = ("serve/six-nodes", "--goal", "owner(0) = B", "--seeds", 1, "--budget", 1500)
+    text = flatten(slotlab.output("test", *args, "--", *RESHARD.split(), status=3)).lower()
+    assert "key loss is not checked" in text and "nothing is lost" not in text
 
 
 @pytest.mark.no_sanitize

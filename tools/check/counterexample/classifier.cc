@@ -277,12 +277,7 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   constexpr std::size_t kSeeds = 4, kMaxCachedEnds = 256;
   const Classification untimed = evaluate_untimed(property, run);
   if (!untimed.is_violation || untimed.severity != sim::Severity::permanent) return untimed;
-  continuation_.restart();
-  RunObserver observer(*target_.roles, continuation_);
-  for (const sim::Action action : untimed.actions) {
-    continuation_.take(action);
-    observer.observe();
-  }
+  const RunObserver& observer = *observer_;
   sim::Encoder history;
   observer.recorded().encode(history);
   if (ends_.size() == kMaxCachedEnds) ends_.clear();
@@ -322,7 +317,7 @@ Classification Classifier::classify(std::size_t property, const sim::Run& run,
   const std::size_t related = count_related_events(property, run);
   continuation_.restart();
   Classification result;
-  RunObserver observer(*target_.roles, continuation_);
+  RunObserver& observer = observer_.emplace(*target_.roles, continuation_);
   std::vector<bool> truth = {holds(property)};  // by position
   const auto record = [&](sim::Action action) {
     result.actions.push_back(action);

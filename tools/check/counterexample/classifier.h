@@ -89,7 +89,8 @@ class Classifier {
                                 const TimedEnd& end, Classification result) const;
 
   const CheckTarget& target_;
-  Continuation continuation_;  // extends a run without faults until it is quiescent
+  Continuation continuation_;            // extends a run without faults until it is quiescent
+  std::optional<RunObserver> observer_;  // of the last run that classify() has continued
   mutable sim::PredicateCache predicates_{continuation_.scheduler().stepper().tables()};
   // The latest ends with clocks, by the state and history from which they start, and by seed.
   std::map<std::pair<sim::Fingerprint, std::string>, std::vector<std::optional<TimedEnd>>> ends_;

@@ -38,6 +38,11 @@ void RunObserver::add_milestones(const node::NodeState& before, const node::Node
   // CLUSTER RESET also makes a replica a master, but of no other node.
   if (!is_master(old) && is_master(now) && now.nodes.contains(master))
     add(promotion, "replaces " + node_name(roles_, master) + " as master");
+  const auto get_slots = [](const node::NodeState& each) {
+    const node::DurableState& config = each.config;
+    return std::tie(config.me, config.owner, config.migrating_to, config.importing_from, each.keys);
+  };
+  if (get_slots(before) == get_slots(after)) return;
   for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
     const auto is_open = [&](const node::DurableState& config) {
       return config.migrating_to[slot] != protocol::kNoNode ||

@@ -50,40 +50,25 @@ class ActorCopies final : public sim::SystemView {
   ActorCopies(const sim::System& system, const sim::World& world)
       : system_(&system), environment_(world.environment()) {
     for (std::uint8_t i = 0; i < system.actor_count(); ++i)
-      copies_.push_back(copy(world.actor(sim::ActorId{i})));
+      copies_.push_back(world.actor(sim::ActorId{i}).clone());
   }
 
-  // Returns nullopt if the event that has touched these actors has changed nothing.
-  std::optional<ActorCopies> update(const sim::World& world,
-                                    std::span<const sim::ActorId> touched) const {
-    std::optional<ActorCopies> next;
-    if (world.environment() != environment_) next.emplace(*this).environment_ = world.environment();
-    for (const sim::ActorId id : touched) {
-      if (sim::encode_actor(world.actor(id)) == copies_[sim::index(id)]->bytes) continue;
-      if (!next) next = *this;
-      next->copies_[sim::index(id)] = copy(world.actor(id));
-    }
+  // Returns the state after an event that has changed these actors.
+  ActorCopies update(const sim::World& world, std::span<const sim::ActorId> changed) const {
+    ActorCopies next = *this;
+    next.environment_ = world.environment();
+    for (const sim::ActorId id : changed) next.copies_[sim::index(id)] = world.actor(id).clone();
     return next;
   }
 
-  const sim::Actor& actor(sim::ActorId id) const override {
-    return *copies_[sim::index(id)]->actor;
-  }
+  const sim::Actor& actor(sim::ActorId id) const override { return *copies_[sim::index(id)]; }
   const sim::Environment& environment() const override { return environment_; }
   const sim::System& system() const override { return *system_; }
 
  private:
-  struct Copy {
-    std::unique_ptr<const sim::Actor> actor;
-    std::string bytes;
-  };
-  static std::shared_ptr<const Copy> copy(const sim::Actor& actor) {
-    return std::make_shared<const Copy>(Copy{actor.clone(), sim::encode_actor(actor)});
-  }
-
   const sim::System* system_;
   sim::Environment environment_;
-  std::vector<std::shared_ptr<const Copy>> copies_;
+  std::vector<std::shared_ptr<const sim::Actor>> copies_;
 };
 
 }  // namespace
@@ -104,10 +89,13 @@ std::optional<TimedEnd> continue_with_clocks(const CheckTarget& target,
       world, sim::TimedOptions{
                  .seed = seed, .takes_unfair_steps = false, .quiescence_period = sim::seconds(2)});
   ActorCopies last(*system, world);
+  std::uint64_t observed = 0;
   const auto observe = [&](const sim::World&) {
-    if (std::optional<ActorCopies> next = last.update(world, clock.touched())) {
-      recorded.observe(last, *next);
-      last = *std::move(next);
+    const bool is_new = std::exchange(observed, clock.count_events()) != clock.count_events();
+    if (is_new && (!clock.changed().empty() || world.environment() != last.environment())) {
+      ActorCopies next = last.update(world, clock.changed());
+      recorded.observe(last, next);
+      last = std::move(next);
     }
     return false;
   };

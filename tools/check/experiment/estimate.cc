@@ -36,13 +36,25 @@ std::uint64_t count_first_runs(std::uint64_t work_per_run, std::uint64_t max_wor
   return std::clamp<std::uint64_t>(2 * max_work / work_per_run, 1, kFirstRuns);
 }
 
-std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t max_work) {
+// The heartbeats make each run of a large cluster costly, however small the operation is. Up to so
+// many runs may then take more than their share, in proportion to the nodes up to a limit.
+constexpr std::uint64_t kFewRuns = 20;
+
+std::uint64_t extend_for_few_runs(const TimedScenario& timed, std::uint64_t max_work) {
+  const bool is_small_operation = kFewRuns * predict_work(timed) <= max_work;
+  const std::uint64_t shares = std::clamp<std::uint64_t>(timed.scenario().nodes.size() / 8, 1, 13);
+  return is_small_operation ? shares * max_work : max_work;
+}
+
+std::uint64_t select_run_count(const Estimate& first_runs, std::uint64_t max_work,
+                               std::uint64_t extended_work) {
   const std::uint64_t each = compute_mean_work(first_runs);
   std::uint64_t wanted = each * kMaxDefaultRuns <= max_work / 5 ? kMaxDefaultRuns : kUsualRuns;
   if (!first_runs.server.empty()) wanted = kMaxDefaultRuns / 10;
   if (each * wanted <= 2 * max_work) return wanted;
-  const std::uint64_t count = std::clamp(max_work / each, kFirstRuns, wanted);
-  return count < 20 ? count : count / 10 * 10;
+  const std::uint64_t least = std::clamp(extended_work / each, kFirstRuns, kFewRuns);
+  const std::uint64_t count = std::clamp(max_work / each, least, wanted);
+  return count < kFewRuns ? count : count / 10 * 10;
 }
 
 // Returns the bytes that the keys of one run take.
@@ -211,18 +223,25 @@ Estimate estimate_frequency(const CheckTarget& target, const EstimateOptions& op
     made.push_back(run_ordinary(timed, options.backend, estimate.pilot, seed));
   };
   Sample sample;
+  const std::uint64_t extended_work =
+      estimate.server.empty() ? extend_for_few_runs(timed, options.max_work) : options.max_work;
   experiment.add = [&](OrdinaryRun run) {
+    const bool is_last = run.is_exhausted;
     std::vector<Ending> endings = add_run(std::move(run), search.fail_on, estimate);
-    if (options.runs) return endings;
+    if (is_last) runs = sample.runs;
+    if (options.runs || is_last) return endings;
     if (sample.runs == 1 && estimate.server.empty())
-      runs = std::min(runs, count_first_runs(compute_mean_work(estimate), options.max_work));
-    if (sample.runs == kFirstRuns) runs = select_run_count(estimate, options.max_work);
+      runs = std::min(runs, count_first_runs(compute_mean_work(estimate), extended_work));
+    if (sample.runs == kFirstRuns)
+      runs = select_run_count(estimate, options.max_work, extended_work);
     return endings;
   };
   run_experiment(experiment, context, sample);
   estimate.endings = complete_endings(std::move(sample.endings), estimate, checks_outcome(target));
-  estimate.spare_runs =
-      std::max(runs / (options.runs ? 2 : 6), 2 * kWorkShare / 35 / compute_mean_work(estimate));
+  const std::uint64_t each = compute_mean_work(estimate);
+  const bool is_extended = !options.runs && extended_work > options.max_work && runs <= kFewRuns;
+  const std::uint64_t within_share = is_extended ? std::min(runs, options.max_work / each) : runs;
+  estimate.spare_runs = std::max(within_share / (options.runs ? 2 : 6), 2 * kWorkShare / 35 / each);
   estimate.is_stopped = sample.stopped_by.has_value();
   if (sample.stopped_by) estimate.unchecked = format_stop_cause(*sample.stopped_by);
   if (estimate.runs.empty() && runs > 0 && estimate.unchecked.empty())
@@ -270,9 +289,7 @@ Recoveries try_recoveries(const CheckTarget& target, const Estimate& estimate,
   experiment.seeds.noun = "recovered run";
   experiment.make = [&](std::uint64_t i, std::uint64_t, std::vector<Recoveries::Run>& made) {
     const OrdinaryRun& run = interrupted[static_cast<std::size_t>(i)];
-    const auto recover = [&](const scenario::OperatorSpec& tool) {
-      return recover_ordinary(timed, estimate.pilot, run, tool, /*records=*/i == 0);
-    };
+    const Recoverer recover = prepare_recoveries(timed, estimate.pilot, run, /*records=*/i == 0);
     made.push_back({resume(recover), recover(tools[1])});
   };
   experiment.add = [&](Recoveries::Run run) {

@@ -94,14 +94,18 @@ struct Generator {
     all.walks += coverage.bounded.value().walks;
     all.unsettled_walks += coverage.bounded->unsettled_walks;
     if (all.gap.empty()) all.gap = describe_gap(result);
-    const auto describe = [&](const Example* each) { return describe_run(result, *each, has_fault); };
+    const auto describe = [&](const Example* each) {
+      return describe_run(result, *each, has_fault);
+    };
     if (result.told) all.runs = map_to_vector(select_examples(result), describe);
   }
 
   void tell(Example& example) const {
     const std::uint64_t seed = example.finding.seed.value();
     const CheckResult result = check(seed, example.finding.faults > 0, /*tells=*/true);
-    const auto is_same = [&](const Example* each) { return each->searched->property == example.number; };
+    const auto is_same = [&](const Example* each) {
+      return each->searched->property == example.number;
+    };
     const std::vector<const Example*> found = filter_to_vector(select_examples(result), is_same);
     if (found.empty()) return;  // The time is up.
     const Example& told = *found.front();
@@ -169,7 +173,8 @@ FuzzResult check_generated_scenarios(const std::string& dialect, const SeedPlan&
     result.walks += checked.walks;
     result.unsettled_walks += checked.unsettled_walks;
     if (result.gap.empty()) result.gap = checked.gap;
-    std::vector endings = map_to_vector(checked.runs, std::bind_front(make_scenario_ending, checked.seed));
+    std::vector endings =
+        map_to_vector(checked.runs, std::bind_front(make_scenario_ending, checked.seed));
     for (Ending& each : endings | std::views::drop(1)) each.runs = 0;  // It counts for the worst.
     return endings;
   };

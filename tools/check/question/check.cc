@@ -43,6 +43,26 @@ JobResult run_job(const Question& question, const SearchJob& job, JobResults ear
   return result;
 }
 
+// Returns what a check will do if its size makes it take long, or else "".
+std::string describe_long_check(const Question& question) {
+  constexpr std::size_t kManyNodes = 50;
+  if (question.is_oversized()) {
+    return fmt::format(
+        "one timed run of this size uses up the budget of a check, and can take minutes. There "
+        "will be only that run{}.",
+        find_requested_delays(question) ? "" : ", and no search with a late message");
+  }
+  if (!needs_timed_runs(question)) return {};
+  const CheckTarget& target = *question.target;
+  if (target.whole().nodes.size() < kManyNodes) return {};
+  return fmt::format("this check can take a minute. It makes timed runs of {} nodes{}.",
+                     target.whole().nodes.size(),
+                     target.obstacle.empty()
+                         ? fmt::format(", and then searches the orders of events on {} of them",
+                                       target.scenario->nodes.size())
+                         : "");
+}
+
 AnalysisContext select_context(const Question& question, JobResults results,
                                const AnalysisContext& context) {
   const auto has_failed_run = [](const JobResult& each) {
@@ -124,12 +144,8 @@ const Example* CheckResult::find_run(const std::string& property) const {
 }
 
 std::vector<JobResult> run_jobs(const Question& question, const AnalysisContext& context) {
-  if (question.is_oversized()) {
-    context.on_notice(fmt::format(
-        "one timed run of this size uses up the budget of a check, and can take minutes. There "
-        "will be only that run{}.",
-        find_requested_delays(question) ? "" : ", and no search with a late message"));
-  }
+  if (const std::string plan = describe_long_check(question); !plan.empty())
+    context.on_notice(plan);
   std::vector<JobResult> results;
   while (const std::optional<SearchJob> job = choose_next_job(question, results)) {
     results.push_back(run_job(question, *job, results, select_context(question, results, context)));

@@ -272,7 +272,8 @@ CheckResult collect_results(const Question& question, JobResults all,
     const auto stop =
         sim::finish_within(budget, [&] { add_searched_examples(examples, budget, explained); });
     const sim::Severity fail_on = question.search.fail_on.value_or(sim::Severity::permanent);
-    stop ? discard_search(*stop, examples, fail_on, result.coverage) : void(result = std::move(explained));
+    stop ? discard_search(*stop, examples, fail_on, result.coverage)
+         : void(result = std::move(explained));
   }
   sort_endings(result.endings);
   if (result.searched) add_gaps(results, search.decision, result);

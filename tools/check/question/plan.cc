@@ -221,7 +221,7 @@ class Planner {
     };
     const bool is_large = !has_clients && scenario.nodes.size() >= 10 &&
                           std::ranges::count_if(results_, is_cut_short) >= kFewCommands;
-    const std::vector<client::Args> commands = list_probe_commands(scenario);
+    const std::vector<client::Args> commands = select_affordable(list_probe_commands(scenario));
     SearchJob job = model;
     job.max_faults = 0;
     for (std::uint32_t delays = 0; delays <= usual_delays() && !is_large; ++delays) {
@@ -239,7 +239,7 @@ class Planner {
     // The scenario's own clients have been searched with the faults. Otherwise the writes to moving
     // slots are, which adds up to a fifth to the work.
     if (has_clients || !has_faults()) return std::nullopt;
-    std::vector<client::Args> writes = list_writes_to_moving_slots(scenario);
+    std::vector<client::Args> writes = select_affordable(list_writes_to_moving_slots(scenario));
     if (is_large) writes.resize(std::min<std::size_t>(writes.size(), kFewCommands));
     const std::uint64_t work = gather(model.variant).work / 10;
     job.max_faults = UINT32_MAX;
@@ -251,6 +251,20 @@ class Planner {
       if (auto next = sample_incomplete_level(job, usual_delays())) return next;
     }
     return std::nullopt;
+  }
+
+  // Each job with a client begins by running the whole procedure, and a long one has many slots. So
+  // only as many commands as fit one share get their jobs, evenly from the first to the last.
+  std::vector<client::Args> select_affordable(const std::vector<client::Args>& commands) const {
+    constexpr std::uint64_t kWorkPerCommand = 100'000, kWorkPerStep = 6'000, kFewest = 4;
+    std::uint64_t each = kWorkPerCommand;
+    for (const auto& op : target_.scenario->operators) each += kWorkPerStep * op.steps.size();
+    const auto count =
+        static_cast<std::size_t>(std::max(std::max(unit_, kWorkShare) / each, kFewest));
+    if (commands.size() <= count) return commands;
+    return map_to_vector(std::views::iota(std::size_t{0}, count), [&](std::size_t i) {
+      return commands[i * (commands.size() - 1) / (count - 1)];
+    });
   }
 
   // There is no all-clear without level 0. If it did not fit, it gets a far greater budget, but
@@ -360,10 +374,17 @@ class Planner {
   }
 
   // The searches share what the timed runs leave. That is taken from the prediction, which depends
-  // on neither the seed nor the number of runs. A job without which there is no verdict may exceed
-  // that, and so little is spent on samples until level 0 has ended.
+  // on neither the seed nor the number of runs. The jobs without which there is no verdict share a
+  // second budget, and so little is spent on samples until level 0 has ended.
   SearchJob limit_work(SearchJob job) const {
-    if (is_requested(job) || job.is_required) return job;
+    if (is_requested(job)) return job;
+    if (job.is_required) {
+      std::uint64_t left = kWorkShares * unit_;
+      for (const JobResult& each : results_)
+        left = subtract_work(left, each.job.is_required ? each.search.work : 0);
+      job.max_work = std::min(job.max_work, std::max(left, unit_ / 3));
+      return job;
+    }
     std::uint64_t left =
         kWorkShares * unit_ - std::clamp(4 * question_.work_per_run, unit_, 4 * unit_);
     for (const JobResult& each : results_) left = subtract_work(left, each.search.work);

@@ -43,8 +43,7 @@ Question prepare_question(Question question) {
     target.obstacle = idle.begin()->second;
     question.timed_runs = TimedRuns::none;
   }
-  if (!question.is_unreduced && !question.goal)
-    prune_bystanders(target);  // A goal may name any node.
+  if (!question.is_unreduced && !question.goal) reduce_search(target);  // A goal may name any node.
   if (target.system && target.system->link_count() >= sim::kUnfair && target.obstacle.empty()) {
     target.obstacle = fmt::format("the question needs {} nodes, and a search holds about 100",
                                   target.scenario->nodes.size());

@@ -101,6 +101,7 @@ struct References {
   SlotMask slots;                              // each by itself
   std::map<Slot, std::set<std::string>> keys;  // They need not exist.
   std::vector<SlotRanges> step_ranges;         // with a command for each slot
+  std::map<std::string, Slot> written_steps;   // see RepeatedSlots::steps
   SlotRanges spans;                            // as a whole, as by an atomic migration or a view
 
   SlotMask find_stepped_slots() const {
@@ -130,13 +131,16 @@ struct References {
   }
 };
 
-References find_references(const Scenario& scenario, const properties::GoalOperands& goal) {
+References find_references(const Scenario& scenario, const SlotReductionOptions& options) {
   References found;
+  found.step_ranges = options.repeated.classes;
+  found.written_steps = options.repeated.steps;
   for (const OperatorSpec& op : scenario.operators) {
     if (op.names_slot()) found.slots.set(op.tool->slot.value);
     if (op.repeats_steps()) append_if_absent(found.step_ranges, op.slots);
     for (const oper::PlanStep& step : op.steps) {
-      if (!op.repeats_steps()) found.add_step(step);
+      if (!op.repeats_steps() && !found.written_steps.contains(step.label.value))
+        found.add_step(step);
     }
   }
   for (const ViewSpec& view : scenario.views) {
@@ -157,8 +161,8 @@ References find_references(const Scenario& scenario, const properties::GoalOpera
     }
   }
   for (const std::string& key : list_client_keys(scenario)) found.add_key(key);
-  for (const std::string& key : goal.keys) found.add_key(key);
-  for (const SlotRange range : goal.slots) found.add_slots(range);
+  for (const std::string& key : options.goal.keys) found.add_key(key);
+  for (const SlotRange range : options.goal.slots) found.add_slots(range);
   return found;
 }
 
@@ -416,6 +420,12 @@ Scenario apply_selection(const Scenario& whole, const References& references,
         node.key_ranges.push_back({{{slot, slot}}, *count});
     }
   }
+  for (OperatorSpec& op : reduced.operators) {
+    std::erase_if(op.steps, [&](const oper::PlanStep& step) {
+      const Slot* const slot = find_or_null(references.written_steps, step.label.value);
+      return slot && selection.dropped[*slot];
+    });
+  }
   const std::vector<Slot> kept = list_members(~selection.dropped);
   reduced = expand_ranges(std::move(reduced), std::set(kept.begin(), kept.end()));
   for (FaultSpec& fault : reduced.faults) {
@@ -466,8 +476,9 @@ std::optional<SlotReduction> reduce_slots(const Scenario& given,
   const bool reduces_cluster = (has_selecting_tool(given) || has_scattered_slots(given)) &&
                                count_omitted_slots(given) == 0 &&
                                find_owned_slots(given).count() > options.max_selectable_slots;
-  if (!has_ranges(given) && !given.timing.keys && !reduces_cluster) return std::nullopt;
-  const References references = find_references(given, options.goal);
+  const bool has_steps_to_drop = has_ranges(given) || !options.repeated.classes.empty();
+  if (!has_steps_to_drop && !given.timing.keys && !reduces_cluster) return std::nullopt;
+  const References references = find_references(given, options);
   const Scenario whole = state_keys(given, references);
   const SlotSelector selector(whole, references, reduces_cluster);
   const SlotMask slots_with_keys = selector.find_slots_with_keys();

@@ -9,6 +9,7 @@
 
 #include "models/properties/goal.h"
 #include "models/scenario/scenario.h"
+#include "tools/check/reduction/repeated_slots.h"
 
 namespace slotlab::scenario {
 
@@ -21,6 +22,8 @@ struct SlotReductionOptions {
   properties::GoalOperands goal = {};
   // A tool that selects slots keeps those of a cluster that has no more than this. For tests.
   std::size_t max_selectable_slots = kMaxSearchedSlots;
+  // These are reduced like ranges. A trace has the steps of its search, so loading must keep them.
+  RepeatedSlots repeated = {};
 };
 
 struct SlotReduction {

@@ -92,6 +92,25 @@ CheckTarget make_textbook_target(const std::string& path, const std::optional<st
   return target;
 }
 
+void describe_slot_reduction(CheckTarget& target) {
+  const scenario::Scenario &scenario = *target.scenario, &whole = target.whole();
+  target.kept_slots = scenario::describe_kept_slots(whole, scenario);
+  if (!target.unreduced) return;
+  target.has_fewer_slots = !std::ranges::equal(
+      scenario.nodes, whole.nodes, {}, &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
+  target.has_fewer_keys =
+      scenario::count_keys(scenario) != scenario::count_keys(scenario::add_timed_keys(whole));
+}
+
+void drop_repeated_slots(CheckTarget& target) {
+  const scenario::RepeatedSlots repeated = scenario::find_repeated_slots(target.whole());
+  if (repeated.classes.empty()) return;
+  const auto reduction = scenario::reduce_slots(target.whole(), {.repeated = repeated});
+  if (!reduction->obstacle.empty()) return;
+  target = replace_searched_scenario(target, reduction->scenario);
+  describe_slot_reduction(target);
+}
+
 CheckTarget compile_target(const scenario::Scenario& whole,
                            const std::optional<std::string>& dialect,
                            std::optional<SearchKind> search,
@@ -112,13 +131,7 @@ CheckTarget compile_target(const scenario::Scenario& whole,
   static_cast<scenario::CompiledScenario&>(target) =
       scenario::build(scenario, {.dialect = dialect.value_or("")});
   target.name = scenario.file;
-  target.kept_slots = scenario::describe_kept_slots(whole, scenario);
-  if (target.unreduced) {
-    target.has_fewer_slots = !std::ranges::equal(
-        scenario.nodes, whole.nodes, {}, &scenario::NodeSpec::slots, &scenario::NodeSpec::slots);
-    target.has_fewer_keys =
-        scenario::count_keys(scenario) != scenario::count_keys(scenario::add_timed_keys(whole));
-  }
+  describe_slot_reduction(target);
   target.title = scenario.title;
   if (!scenario.expects.empty()) {
     if (!listed) target.expected_dialect = find_closest_release(scenario, *dialect);
@@ -235,8 +248,9 @@ CheckTarget replace_searched_scenario(const CheckTarget& target,
   return result;
 }
 
-void prune_bystanders(CheckTarget& target) {
+void reduce_search(CheckTarget& target) {
   if (!target.scenario || target.search == SearchKind::full || !target.obstacle.empty()) return;
+  drop_repeated_slots(target);
   auto reduction = scenario::reduce_bystanders(*target.scenario);
   if (!reduction) return;
   target = replace_searched_scenario(target, reduction->scenario);

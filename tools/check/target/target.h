@@ -48,7 +48,7 @@ struct CheckTarget : scenario::CompiledScenario {
   std::string expected_dialect;
   bool has_dropped_expect = false;  // The file has one, but options have changed its scenario.
 
-  // The result of prune_bystanders().
+  // The result of reduce_search().
   std::vector<std::string> pruned_nodes;  // The nodes of whole() that `scenario` lacks.
   std::string kept_nodes;                 // If there are any, BystanderReduction::summary.
 
@@ -94,9 +94,9 @@ bool is_invariant(const CheckTarget& target, std::size_t property);
 CheckTarget replace_searched_scenario(const CheckTarget& target,
                                       const scenario::Scenario& searched);
 
-// Removes most of the nodes that the scenario does not involve from the search. Ignores textbook
-// models and SearchKind::full.
-void prune_bystanders(CheckTarget& target);
+// Removes most of the nodes that the scenario does not involve from the search, and most of the
+// slots for which it writes out the same steps. Ignores textbook models and SearchKind::full.
+void reduce_search(CheckTarget& target);
 
 // Compiles `variant` in the dialect of `original`, and records that it has the same reductions.
 CheckTarget make_target_like(const CheckTarget& original, const scenario::Scenario& variant,

@@ -16,7 +16,7 @@ CheckTarget resize_cluster(const CheckTarget& asked, const Variant& variant, boo
   const bool keeps_all = is_unreduced || variant.is_whole;
   CheckTarget target = make_target(scenario, asked.dialect, asked.search, {.keeps_all = keeps_all});
   target.judges_ends = asked.judges_ends;
-  if (!keeps_all) prune_bystanders(target);
+  if (!keeps_all) reduce_search(target);
   return target;
 }
 

@@ -100,6 +100,12 @@ struct EndlessPoll {
   std::uint32_t phase = 0;
 };
 
+// Allows several times what the operation and the heartbeats of so many nodes take.
+std::uint64_t compute_max_events(const TimedScenario& timed) {
+  const std::uint64_t nodes = timed.scenario().nodes.size();
+  return 4'000'000 + 200 * nodes * (nodes + timed.size().slots) + 80 * timed.size().keys;
+}
+
 // All that the runs of one seed share.
 struct SeedSetup {
   SeedSetup(const TimedScenario& timed, const Backend& backend, std::uint64_t seed,
@@ -107,9 +113,10 @@ struct SeedSetup {
       : scenario(timed.shuffle(sim::Random(seed).stream("order").recorded_in(draws, "order"))),
         compiled(compile_actors(scenario)),
         restore(backend.start(scenario, seed)),
-        request{
-            .seed = seed,
-            .ordinary = {{.is_model = backend.server.empty(), .traffic = timed.size().traffic}}} {}
+        request{.seed = seed,
+                .ordinary = {{.is_model = backend.server.empty(),
+                              .traffic = timed.size().traffic,
+                              .max_events = compute_max_events(timed)}}} {}
 
   cluster::Cluster& prepare_cluster() const {
     cluster::Cluster& nodes = restore(request.draws);
@@ -314,6 +321,9 @@ RunOutcome run_without_faults(SeedSetup& setup, OrdinaryRun& run) {
   StartedRun first(setup);
   first.execution.finish_work();
   const RunOutcome times = first.measure_times();
+  run.is_exhausted = first.context.is_exhausted();
+  run.unchecked = first.execution.describe_exhaustion();
+  if (run.is_exhausted) return times;
   setup.poll_without_faults = first.find_endless_poll();
   if (is_one_procedure(setup.scenario)) run.stop_without_faults = find_first_stop(first).text();
   if (!run.stop_without_faults.empty() && !setup.poll_without_faults &&
@@ -332,6 +342,7 @@ OrdinaryRun plan_run(const TimedScenario& timed, const Pilot& pilot, SeedSetup& 
   std::vector<scenario::FaultSpec> unplanned = run::list_fault_rules(setup.scenario);
   if (unplanned.empty()) return run;
   const RunOutcome without_faults = run_without_faults(setup, run);
+  if (run.is_exhausted) return run;
   sim::Random random = sim::Random(run.seed).stream("instants");
   std::vector<PlannedFault> added = plan_faults(timed, without_faults, unplanned, random, run);
   timing.faults = added;
@@ -401,6 +412,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   SeedSetup setup(timed, backend, seed, draws);
   OrdinaryRun run =
       draws ? plan_recorded_run(timed, pilot, setup, *draws) : plan_run(timed, pilot, setup);
+  if (run.is_exhausted) return {std::move(run)};
   setup.request.records = records;
   setup.request.ordinary->has_plot = has_plot;
   StartedRun started(setup, records ? &backend : nullptr);
@@ -419,6 +431,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   }
   run.work += started.measure_work();
   run.fault_count = outcome.fault_count;
+  run.is_exhausted = context.is_exhausted();
   run.departure = find_departure(timed, started, outcome);
   run.stop = find_first_stop(started);
   run.has_taken_all_steps = run.stop.empty() && !context.has_failed_command;
@@ -426,7 +439,7 @@ RecordedRun run_seed(const TimedScenario& timed, const Backend& backend, const P
   if (const std::optional<EndlessPoll>& poll = setup.poll_without_faults)
     run.has_awaited_fault = started.get_operator(poll->operator_index).phase() > poll->phase;
   if (run::list_fault_rules(setup.scenario).empty() && is_one_procedure(setup.scenario) &&
-      !is_done(outcome))
+      !is_done(outcome) && !run.is_exhausted)
     run.stop_without_faults = run.stop.text();
   run.extent = measure_extent(started, outcome);
   if (setup.request.ordinary->faults.empty() && !setup.scenario.operators.empty()) {
@@ -570,12 +583,8 @@ OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, con
   return run_seed(timed, backend, pilot, seed, /*draws=*/nullptr, /*records=*/false);
 }
 
-RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
-                              const OrdinaryRun& known, const scenario::OperatorSpec& recovery,
-                              bool records) {
-  SeedSetup setup(timed, make_model_backend(), known.seed);
-  plan_run(timed, pilot, setup);
-  setup.request.records = records;
+static RecoveredRun recover_run(const SeedSetup& setup, const OrdinaryRun& known,
+                                const scenario::OperatorSpec& recovery) {
   oper::OperatorConfig config =
       build_operator(setup.scenario, recovery, setup.compiled.dialect)->config();
   config.fair = true;
@@ -596,9 +605,17 @@ RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
         replace_addresses(text, config.tool->nodes, protocol::AddressForm::arguments));
   }
   const std::optional<cluster::Evidence> end = execution.observe_end();
-  if (end && !execution.traffic().has_exceeded_limit())
+  if (end && !context.is_exhausted())
     result.set_end(judge_end_state(*end).outcome, started.get_operator(0));
   return result;
+}
+
+Recoverer prepare_recoveries(const TimedScenario& timed, const Pilot& pilot,
+                             const OrdinaryRun& known, bool records) {
+  const auto setup = std::make_shared<SeedSetup>(timed, make_model_backend(), known.seed);
+  plan_run(timed, pilot, *setup);
+  setup->request.records = records;
+  return [setup, &known](const auto& recovery) { return recover_run(*setup, known, recovery); };
 }
 
 // Adds the changes of the nodes to the events, apart from those of unrelated keys.

@@ -71,9 +71,10 @@ struct OrdinaryRun {
   std::vector<std::string> faults = {};  // such as "crash of B, 3200us after step 3"
   std::uint64_t fault_count = 0;         // how many of them have had an effect
   run::Departure departure = {};
-  bool lacks_fault = false;                      // one of them could not occur
-  std::string unchecked = {};                    // why the run has no verdict, if so
-  sim::Duration window = {};                     // the longest of any fault
+  bool lacks_fault = false;    // one of them could not occur
+  std::string unchecked = {};  // why the run has no verdict, if so
+  bool is_exhausted = false;   // The reason is its limit of events, so others would be in vain.
+  sim::Duration window = {};   // the longest of any fault
   std::vector<sim::Duration> step_lengths = {};  // of the first operator, without faults
   OperatorStop stop = {};                // of the first that was refused, or else is unfinished
   std::string stop_without_faults = {};  // where the procedure stops anyway, with work left
@@ -91,7 +92,7 @@ struct OrdinaryRun {
     return std::tie(seed, outcome, violation, named_violations, faults, fault_count, departure,
                     lacks_fault, unchecked, window, step_lengths, stop, stop_without_faults,
                     has_interrupted_command, has_taken_all_steps, slot, has_awaited_fault, extent,
-                    change, work);
+                    change, work, is_exhausted);
   }
 };
 
@@ -112,10 +113,11 @@ OrdinaryRun add_verdict(OrdinaryRun run, const run::RunContext& context, run::Ru
 OrdinaryRun run_ordinary(const TimedScenario& timed, const Backend& backend, const Pilot& pilot,
                          std::uint64_t seed);
 
-// Repeats a run of the model, and continues it with `recovery` under the same traffic.
-RecoveredRun recover_ordinary(const TimedScenario& timed, const Pilot& pilot,
-                              const OrdinaryRun& known, const scenario::OperatorSpec& recovery,
-                              bool records);
+// Returns a function that repeats a run of the model, and continues it with a recovery under the
+// same traffic. REQUIRES: `timed` and `known` outlive it.
+using Recoverer = std::function<RecoveredRun(const scenario::OperatorSpec& recovery)>;
+Recoverer prepare_recoveries(const TimedScenario& timed, const Pilot& pilot,
+                             const OrdinaryRun& known, bool records);
 
 struct RecordedRun : OrdinaryRun {
   sim::Instant start = {};  // on the cluster's clock; the times of the events count from it

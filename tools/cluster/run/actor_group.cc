@@ -13,6 +13,7 @@ constexpr std::uint64_t kStepsBeforeBackoff = 8;
 constexpr sim::Duration kMaxBackoff = sim::milliseconds(500);
 constexpr std::size_t kMaxRememberedCommands = 1024;  // A loop of retries has fewer.
 constexpr sim::Duration kMaxTiePause = sim::milliseconds(1);
+constexpr sim::Duration kLatePollInterval = sim::milliseconds(500);
 
 std::map<sim::ActorId, sim::Process*> list_processes(const ActorGroup::Members& members) {
   std::map<sim::ActorId, sim::Process*> processes;
@@ -190,15 +191,23 @@ auto ActorGroup::describe_poll(const Member& member, bool has_reply) const -> st
   };
   Poll poll{op->phase(), step.to.value,
             is_of_view(*step.until) && std::ranges::all_of(step.expect, is_of_view)};
-  if (has_reply && step.error_policy.max_retries == 0)  // With a limit, each attempt counts.
-    poll.changes = context_.cluster.count_changes(poll.node, poll.is_of_view);
+  if (!has_reply || step.error_policy.max_retries > 0) return poll;  // Each attempt counts.
+  poll.changes = context_.cluster.count_changes(poll.node, poll.is_of_view);
+  // A binary cannot tell whether it has changed, and each reply is costly.
+  const sim::Instant now = context_.cluster.now();
+  const bool has_outlasted_failover =
+      (now - last_new_command()).us > 2 * context_.node_timeout().us;
+  if (!context_.request.ordinary->is_model && has_outlasted_failover)
+    poll.next = now + kLatePollInterval;
   return poll;
 }
 
 // Leaves out the polls that would get the same reply, which does not move the later ones.
 void ActorGroup::repeat_poll(const Poll& last, std::function<void()> send) {
   context_.loop.schedule(oper::kPollInterval, [this, last, send = std::move(send)]() mutable {
-    if (last.changes != context_.cluster.count_changes(last.node, last.is_of_view)) return send();
+    if (context_.cluster.now() >= last.next &&
+        last.changes != context_.cluster.count_changes(last.node, last.is_of_view))
+      return send();
     repeat_poll(last, std::move(send));
   });
 }

@@ -20,6 +20,7 @@ class ActorGroup final : private cluster::ActorHost {
     bool is_of_view = false;
     // Cluster::count_changes() at its reply, if the next polls need not be sent while that stays.
     std::optional<std::uint64_t> changes = {};
+    sim::Instant next = {};  // the earliest time of the next one
   };
   struct Member {
     std::string name;

@@ -1,8 +1,11 @@
 #include "tools/cluster/run/execution.h"
 
+#include <fmt/format.h>
+
 #include "models/operator/operator.h"
 #include "models/scenario/default_checks.h"
 #include "models/scenario/fault_syntax.h"
+#include "sim/base/quantities.h"
 #include "sim/time/time_text.h"
 
 namespace slotlab::run {
@@ -98,7 +101,7 @@ void Execution::finish_work(const std::function<bool()>& is_other_work_done) {
     // A timed run, which is one with `traffic_`, may be a long reshard. It goes on as long as the
     // second half of each wait has had a new command.
     const auto makes_progress = [&] {
-      return traffic_ && !traffic_->has_exceeded_limit() && !actors_.is_idle() &&
+      return traffic_ && !actors_.is_idle() &&
              (context_.cluster.now() - actors_.last_new_command()).us <
                  limit.us / 2 + actors_.longest_command().us;
     };
@@ -218,14 +221,18 @@ RunOutcome Execution::summarize() const {
 }
 
 RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end, const DamageNamer& name) {
+  const auto give_up = [&](const std::string& reason) {
+    RunOutcome outcome = summarize();
+    outcome.unchecked = {reason};
+    outcome.is_complete = false;
+    return outcome;
+  };
+  if (context_.is_exhausted()) return give_up(describe_exhaustion());
   if (!end && context_.must_stop()) return summarize();
   const auto& timing = context_.request.ordinary;
   if (timing && !timing->is_model && actors_.longest_command() > kSlowCommand) {
-    RunOutcome outcome = summarize();
-    outcome.unchecked = {"a command takes over " + sim::to_text(kSlowCommand) +
-                         ", and only the model can keep a destination busy; omit --server"};
-    outcome.is_complete = false;
-    return outcome;
+    return give_up("a command takes over " + sim::to_text(kSlowCommand) +
+                   ", and only the model can keep a destination busy; omit --server");
   }
   const EndVerdict verdict =
       end ? judge_run(*end, context_.request, name) : judge_samples(history_, context_.request);
@@ -236,11 +243,18 @@ RunOutcome Execution::judge(const std::optional<cluster::Evidence>& end, const D
   outcome.unchecked = verdict.unchecked;
   outcome.open_checks = verdict.open_checks;
   outcome.is_complete = verdict.is_complete;
-  if (traffic_ && traffic_->has_exceeded_limit()) {
-    outcome.unchecked.insert("the traffic has too many commands; lower --traffic");
-    outcome.is_complete = false;
-  }
   return outcome;
+}
+
+std::string Execution::describe_exhaustion() const {
+  if (!context_.is_exhausted()) return {};
+  constexpr std::uint64_t kEventsPerCommand = 2;
+  const std::uint64_t limit = context_.request.ordinary->max_events;
+  const bool is_traffic = kEventsPerCommand * traffic_->count_simulated() > limit / 4;
+  return fmt::format("it reaches the limit of {} after {}, {}", format_count(limit, "event"),
+                     format_seconds(static_cast<double>(context_.elapsed().us) / 1e6),
+                     is_traffic ? "because of the traffic; lower its rate"
+                                : "because of the waits; shorten the faults or the timeouts");
 }
 
 // The phases that the actor has just reached start now.

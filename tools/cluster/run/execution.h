@@ -47,6 +47,9 @@ class Execution {
   RunOutcome judge(const std::optional<cluster::Evidence>& end,
                    const DamageNamer& name = &cluster::Damage::violation);
 
+  // Returns what has used up the events of a timed run, as a clause, or "" if some are left.
+  std::string describe_exhaustion() const;
+
   const ActorGroup& actors() const { return actors_; }
   const Traffic& traffic() const { return traffic_.value(); }  // REQUIRES: ordinary timing
   Traffic& traffic() { return traffic_.value(); }

@@ -208,8 +208,13 @@ sim::Duration RunContext::sample_round_trip(sim::Random& random) const {
   return request_time + sample_uniformly(random, latency);
 }
 
+bool RunContext::is_exhausted() const {
+  return request.ordinary && cluster.count_events() >= request.ordinary->max_events;
+}
+
 bool RunContext::must_stop() const {
-  return !cluster.failures().empty() || (request.horizon && elapsed() > *request.horizon);
+  return !cluster.failures().empty() || (request.horizon && elapsed() > *request.horizon) ||
+         is_exhausted();
 }
 
 void RunContext::advance(sim::Duration time, const std::function<bool()>& until) {

@@ -91,7 +91,8 @@ class RunContext {
   bool is_up(const std::string& node) const { return cluster.status(node) == sim::Status::up; }
   bool is_down(const std::string& node) const { return cluster.status(node) == sim::Status::down; }
 
-  // Returns true if a server has failed or the run has reached RunRequest::horizon.
+  bool is_exhausted() const;  // Whether the run has reached OrdinaryTiming::max_events.
+  // Returns true if it has, or has reached RunRequest::horizon, or if a server has failed.
   bool must_stop() const;
   // Runs the event loop until `time` has elapsed, `until` holds, or must_stop() is true.
   void advance(sim::Duration time, const std::function<bool()>& until = {});

@@ -76,7 +76,8 @@ struct OrdinaryTiming {
   std::vector<PlannedFault> faults = {};             // instead of those that the seed would select
   std::map<std::string, sim::Duration> starts = {};  // by actor; the others start at once
   std::uint32_t traffic = 0;                         // commands per second; see traffic.h
-  bool has_plot = false;                             // REQUIRES: RunRequest::records
+  std::uint64_t max_events = 15'000'000;  // of Cluster::count_events(); the run then has no verdict
+  bool has_plot = false;                  // REQUIRES: RunRequest::records
 };
 
 struct RunRequest {
@@ -157,8 +158,8 @@ struct RunOutcome {
     using enum properties::OutcomeKind;
     return std::max(end->outcome.kind(), errors.empty() ? done : unfinished);
   }
-  bool is_unstable = false;      // the cluster has not become quiescent
-  bool is_complete = false;      // the final state was checked, and every check has a verdict
+  bool is_unstable = false;  // the cluster has not become quiescent
+  bool is_complete = false;  // the final state was checked, and every check has a verdict
 
   auto members() {  // what a sample needs, for serialization
     return std::tie(violations, unchecked, unchecked_keys, achieved, operations, duration, errors,

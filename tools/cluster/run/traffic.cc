@@ -10,7 +10,6 @@ namespace {
 
 constexpr sim::Duration kTrafficTimeout = sim::seconds(2);  // the default of Jedis
 constexpr std::size_t kMaxPendingCommands = 256;
-constexpr std::uint64_t kMaxSimulatedCommands = 5'000'000;
 
 // Returns the time between two samples of a state that has lasted for `age`. Its end is then known
 // to within an eighth, and that of a usual failover to within 250 ms.
@@ -83,7 +82,7 @@ void Traffic::schedule_next() {
     unsent_ += count_due_commands();
     if (clients_.size() < kMaxPendingCommands || !idle_clients_.empty())
       send(make_request(std::exchange(unsent_, 0)));
-    if (!has_exceeded_limit()) schedule_next();
+    schedule_next();
   });
 }
 
@@ -126,8 +125,6 @@ void Traffic::stop() {
   const sim::Duration latency = context_.scenario.timing.get(scenario::Delay::latency).max;
   context_.advance(latency + latency);
 }
-
-bool Traffic::has_exceeded_limit() const { return sent_ >= kMaxSimulatedCommands; }
 
 Traffic::Request Traffic::make_request(std::uint64_t weight) {
   Target& target = *sample(random_, target_list_);

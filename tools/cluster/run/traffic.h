@@ -75,7 +75,7 @@ class Traffic {
 
   const ClientReport& report() const { return report_; }
   bool uses_slot(protocol::Slot slot) const { return targets_.contains(slot); }
-  bool has_exceeded_limit() const;  // It has then stopped early.
+  std::uint64_t count_simulated() const { return sent_; }  // commands
   // Returns the last acknowledged write of `key`, or null. REQUIRES: RunRequest::records.
   const sim::TraceEvent* find_write(const std::string& key) const;
 

@@ -86,8 +86,8 @@ const char* describe_clean_run(const TestRun& run, bool is_known, bool has_all_c
 }
 
 // A run counts for its worst violation. Its other failures are endings too.
-std::vector<Ending> list_run_endings(const TestRun& run, std::size_t number,
-                                     sim::Severity fail_on, std::span<const TestRun> baselines) {
+std::vector<Ending> list_run_endings(const TestRun& run, std::size_t number, sim::Severity fail_on,
+                                     std::span<const TestRun> baselines) {
   const auto is_complete = [](const TestRun& each) { return each.outcome.is_complete; };
   const OutcomeKind end = run.has_finished ? OutcomeKind::done : OutcomeKind::unfinished;
   std::vector<Ending> endings;

@@ -9,8 +9,8 @@
 #include <span>
 #include <vector>
 
-#include "sim/bounded/work_meter.h"
 #include "sim/statespace/system_tables.h"
+#include "sim/statespace/work_meter.h"
 
 namespace slotlab::sim {
 
@@ -71,6 +71,33 @@ class Stepper {
            !tables_.is_blocked_on_link(receiver, local_id(state, receiver), link);
   }
   bool has_capacity(const GlobalState& state, const EnabledAction& step);
+
+  // Calls visit(action) for each link that can deliver a message, in their order.
+  void visit_deliveries(const GlobalState& state, const auto& visit) const {
+    const Id* const channels = state.components.data() + tables_.first_link;
+    for (LinkId link = 0, end = static_cast<LinkId>(tables_.links.size()); link < end; ++link) {
+      if (channels[link] != 0 && can_receive(state, link))
+        visit(Action::make(ActionKind::deliver, link));
+    }
+  }
+  // Calls visit(action, is_fair) for each enabled action, in the order of Space::expand().
+  void visit_actions(const GlobalState& state, const auto& visit) {
+    visit_deliveries(state, [&](Action action) { visit(action, true); });
+    for (std::uint8_t i = 0; i < actors_.size(); ++i) {
+      for (const EnabledAction& step : list_steps(state, ActorId{i})) {
+        if (!has_capacity(state, step)) continue;
+        visit(make_step_action(ActorId{i}, step.code), step.fairness != kUnfair);
+        if (can_drop_reply(state, step))
+          visit(make_step_action(ActorId{i}, step.code, ActionKind::drop_reply), false);
+      }
+    }
+    for (const EnabledFault& fault : list_faults(state))
+      visit(fault.action, fault.fairness != kUnfair);
+  }
+  bool can_drop_reply(const GlobalState& state, const EnabledAction& step) const {
+    return !step.dropped_replies.empty() &&
+           tables_.find_dropped_reply_env(step, state.components) != kUnknown;
+  }
 
   // Returns the steps of `actor` that are enabled if has_capacity() is true.
   std::span<const EnabledAction> list_steps(const GlobalState& state, ActorId actor) {

@@ -1,4 +1,4 @@
-#include "sim/bounded/stepper.h"
+#include "sim/statespace/stepper.h"
 
 #include "sim/base/assert.h"
 #include "sim/base/ranges.h"

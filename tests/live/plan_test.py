@@ -10,7 +10,7 @@ import servers
 
 class Cluster(servers.Cluster):
     def server_args(self, _port):
-        return ["--repl-diskless-sync-delay", "0"]
+        return ["--repl-diskless-sync-delay", "0", "--cluster-port", str(servers.find_port())]
 
 
 def rehearse(slotlab, options, cluster, directory, operation):

@@ -63,13 +63,15 @@ def test_a_time_limit_never_clears_what_fewer_runs_have_shown(slotlab, tmp_path,
         result = slotlab.run(*args, "--json", "--max-time", f"{limit}ms", "--out", tmp_path)
         counts = json.loads(result.stdout)["statistics"]
         assert result.returncode in (0, 1, 3)
-        assert result.returncode != 0 or (counts["scenarios"] == 1 and 0 < counts["runs"] < 3 * known)
+        if result.returncode == 0:
+            assert counts["scenarios"] == 1 and 0 < counts["runs"] < 3 * known
 
 
 @pytest.mark.no_sanitize
 @pytest.mark.parametrize("seed, dialect", [(32, "valkey-9"), (3, "redis-8")])
 def test_a_loss_is_reported_and_saved_beside_milder_failures(slotlab, seed, dialect):
-    report = slotlab.json("fuzz", "--seed", seed, "--count", 1, "--dialect", dialect, status=1)
+    args = ("--seed", seed, "--count", 1, "--runs", 256, "--dialect", dialect)
+    report = slotlab.json("fuzz", *args, status=1)
     assert report["findings"][0]["property"] == "no-key-loss"
     assert "no-key-loss" in report["findings"][0]["scenario"]
 

@@ -10,10 +10,10 @@ STEPS = ("to: B, send: CLUSTER SETSLOT # IMPORTING A", "to: A, send: CLUSTER SET
 CHEAP = ("--delays", 0, "--no-frequency")
 
 
-def write_out(slots, omitted=None, extra=""):
+def write_out(slots, omitted=None, extra="", steps=STEPS):
     """The label of each step is its number and its slot, as in s3-12."""
     lines = [f"    - {{step: s{number}-{slot}, {step.replace('#', str(slot))}}}\n"
-             for slot in range(slots) for number, step in enumerate(STEPS, 1)
+             for slot in range(slots) for number, step in enumerate(steps, 1)
              if (number, slot) != omitted]
     return (f"title: t\ncluster: {{masters: 3, replicas: 1, keys: {{0-{slots - 1}: 1}}}}\n"
             f"operator:\n  steps:\n{''.join(lines)}{extra}")
@@ -37,9 +37,17 @@ def test_one_slot_with_other_steps_is_searched(slotlab, write_file, tmp_path):
 
 
 def test_a_window_keeps_its_slot_and_its_labels(slotlab, write_file):
-    fault = "faults: [{crash: A, restart: never, after: s2-11, before: s3-11}]\n"
+    fault = "faults: [{crash: A, restart: never, between-steps: [s2-11, s3-11]}]\n"
     report = slotlab.output("check", write_file(write_out(20, extra=fault)), *CHEAP, status=1)
     assert "slot 11" in report.lower() and "s3-11" in report
+
+
+@pytest.mark.long
+@pytest.mark.no_sanitize
+def test_the_odd_slot_of_a_long_procedure_gets_a_client(slotlab, write_file):
+    steps = (*STEPS, "to: A, send: CLUSTER SAVECONFIG")
+    path = write_file(write_out(16, omitted=(2, 5), steps=steps))
+    assert "slot 5" in slotlab.json("check", path, *CHEAP, status=1)["headline"].lower()
 
 
 @pytest.mark.long

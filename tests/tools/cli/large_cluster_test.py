@@ -49,6 +49,12 @@ def test_limits_are_named(slotlab, write_file):
                          write_file(make_dump(121), "b.txt"))
 
 
+def test_a_cut_that_would_lose_the_majority_is_refused(slotlab, write_file):
+    dump = write_file(make_dump(200), "nodes.txt")
+    crashed = "+".join(name_address(shard) for shard in range(2, 200, 3))
+    slotlab.expect_error("majority", "check", "--nodes", dump, "--crash", crashed)
+
+
 def test_a_list_of_ranges_moves_to_the_named_master(timed, tmp_path):
     saved = tmp_path / "mine.yaml"
     common = ("--runs", 2, "--delays", 0)

@@ -112,7 +112,8 @@ def test_script_that_stops_is_not_listed_as_done(slotlab, script, live_options, 
     args = ["--server", live_options.server] + ["--against", live_options.server] * compares
     path = script("{to: B, send: CLUSTER SETSLOT 7 MIGRATING A}")
     text = slotlab.output("check", path, "--runs", 2, *args, status=3)
-    assert re.findall(r"(?m)^[ \d]+ (done|unfinished|unknown) ", text) in (["unfinished"], ["unknown"])
+    outcomes = re.findall(r"(?m)^[ \d]+ (done|unfinished|unknown) ", text)
+    assert outcomes in (["unfinished"], ["unknown"])
 
 
 @pytest.mark.parametrize("old, other", [("b", "{b}2"), ("{f}string1", "{f}list1")])

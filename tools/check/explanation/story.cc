@@ -23,12 +23,20 @@ std::string name_story_steps(const scenario::Scenario& scenario, const std::stri
                              const std::vector<std::string>& labels) {
   const bool is_alone = scenario.operators.size() == 1;
   if (labels.front().empty()) return is_alone ? "The tool" : sender;
-  const bool is_range = labels.size() > 2 && std::string_view("123456789").find(join(labels, "")) !=
-                                                 std::string_view::npos;
-  return fmt::format("{}{} {}", is_alone ? "Step" : sender + "'s step",
-                     labels.size() > 1 ? "s" : "",
-                     is_range ? labels.front() + " to " + labels.back()
-                              : join_with_and(map_to_vector(labels, oper::quote_label)));
+  constexpr std::size_t kMaxListed = 8;
+  const auto* const op =
+      find_by(scenario.operators, &scenario::OperatorSpec::name, Sourced<std::string>{sender});
+  const bool is_long_run = labels.size() > kMaxListed && op &&
+                           !std::ranges::search(op->steps, labels, {}, [](auto& step) {
+                              return step.label.value;
+                            }).empty();
+  const bool has_next_digits =
+      std::string_view("123456789").find(join(labels, "")) != std::string_view::npos;
+  const bool is_range = is_long_run || (labels.size() > 2 && has_next_digits);
+  return fmt::format(
+      "{}{} {}", is_alone ? "Step" : sender + "'s step", labels.size() > 1 ? "s" : "",
+      is_range ? oper::quote_label(labels.front()) + " to " + oper::quote_label(labels.back())
+               : join_with_and(map_to_vector(labels, oper::quote_label)));
 }
 
 bool is_query(const OperatorCommand& command) {

@@ -30,18 +30,10 @@ struct CheckedScenario {
   auto members() { return std::tie(seed, walks, unsettled_walks, runs, gap); }
 };
 
-// Returns one example of each failure, or else the told one. A loss is filed under a property about
-// data, since the others can hold while the key is still lost.
+// Returns the example of each failure, or else the told one.
 std::vector<const Example*> select_examples(const CheckResult& result) {
-  const auto is_about_data = [](const Example& each) {
-    return find_scope(each.searched->result.name) == properties::Scope::data;
-  };
-  std::vector<const Example*> examples;
-  for (const Ending* ending : list_worst_first(result.endings)) {
-    const Example* const loss = find_first_if(ending->examples, is_about_data);
-    examples.push_back(loss && ending->outcome == OutcomeKind::data_loss ? loss
-                                                                         : ending->examples.data());
-  }
+  std::vector examples = map_to_vector(list_worst_first(result.endings),
+                                       [](const Ending* each) { return each->examples.data(); });
   if (examples.empty() && result.told) examples.push_back(result.told_example());
   return examples;
 }

@@ -11,6 +11,18 @@
 namespace slotlab {
 namespace {
 
+// A sample is saved with one property. For a loss, that must be about data, since the others can
+// hold while the key is still lost.
+const Example& select_failing_example(const Question& question, const Ending& ending) {
+  const auto is_about_data = [](const Example& each) {
+    return find_scope(each.searched->result.name) == properties::Scope::data;
+  };
+  const bool is_sampled_loss = question.search.sample && ending.outcome == OutcomeKind::data_loss;
+  const Example* const loss =
+      is_sampled_loss ? find_first_if(ending.examples, is_about_data) : nullptr;
+  return loss ? *loss : ending.examples.front();
+}
+
 // Returns the runs of the search that a report may have: the failures, and the worst damage that
 // is none. Beside a failure, the latter is only of interest if it is worse.
 std::vector<Example> select_searched_examples(const Question& question, JobResults results,
@@ -22,7 +34,7 @@ std::vector<Example> select_searched_examples(const Question& question, JobResul
     const auto rank = [](const Finding& run) {
       return std::pair(run.outcome.rank(), run.violation.rank());
     };
-    if (each.is_failure) examples.push_back(each.examples.front());
+    if (each.is_failure) examples.push_back(select_failing_example(question, each));
     if (each.is_failure || (worst && rank(each.finding()) <= rank(*worst))) continue;
     documented = &each.examples.front();
     worst = &each.finding();

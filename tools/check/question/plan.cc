@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "models/properties/names.h"
+#include "models/protocol/key_slot.h"
 #include "models/scenario/involvement.h"
 #include "tools/check/counterexample/run_clock.h"
 #include "tools/check/question/search_coverage.h"
@@ -253,18 +254,23 @@ class Planner {
     return std::nullopt;
   }
 
-  // Each job with a client begins by running the whole procedure, and a long one has many slots. So
-  // only as many commands as fit one share get their jobs, evenly from the first to the last.
-  std::vector<client::Args> select_affordable(const std::vector<client::Args>& commands) const {
-    constexpr std::uint64_t kWorkPerCommand = 100'000, kWorkPerStep = 6'000, kFewest = 4;
+  // Each job with a client begins by running the whole procedure. If that is too costly for all
+  // commands, then of the slots with equal steps only the first and the last keep theirs.
+  std::vector<client::Args> select_affordable(std::vector<client::Args> commands) const {
+    constexpr std::uint64_t kWorkPerCommand = 100'000, kWorkPerStep = 6'000;
     std::uint64_t each = kWorkPerCommand;
     for (const auto& op : target_.scenario->operators) each += kWorkPerStep * op.steps.size();
-    const auto count =
-        static_cast<std::size_t>(std::max(std::max(unit_, kWorkShare) / each, kFewest));
-    if (commands.size() <= count) return commands;
-    return map_to_vector(std::views::iota(std::size_t{0}, count), [&](std::size_t i) {
-      return commands[i * (commands.size() - 1) / (count - 1)];
-    });
+    if (each * commands.size() <= std::max(unit_, kWorkShare)) return commands;
+    const auto repeated =
+        scenario::find_repeated_slots(*target_.scenario, /*ignores_position=*/true);
+    for (const protocol::SlotRanges& alike : repeated.classes) {
+      std::erase_if(commands, [&](const client::Args& command) {
+        const protocol::Slot slot = protocol::key_slot(command.at(1));
+        return contains_slot(alike, slot) && slot != alike.front().first &&
+               slot != alike.back().last;
+      });
+    }
+    return commands;
   }
 
   // There is no all-clear without level 0. If it did not fit, it gets a far greater budget, but

@@ -1,7 +1,7 @@
 // A step belongs to the only slot that it names, and a query or WAIT without one to the slot of the
 // step before it. Any other step is a barrier, as is one to which a window or another slot's step
 // refers. Slots are alike if their steps are equal apart from the slot and the labels, lie between
-// the same barriers, and follow each other directly in the same places.
+// the same barriers, and have steps of other slots between and around them in the same places.
 #include "tools/check/reduction/repeated_slots.h"
 
 #include <optional>
@@ -23,6 +23,7 @@ struct StepPattern {
   oper::PlanStep step;
   std::size_t barriers = 0;  // before it. The start of an operator is one too.
   bool follows_own_step = false;
+  bool is_within_other_slot = false;  // That has steps before and after it.
   bool operator==(const StepPattern&) const = default;
 };
 
@@ -65,7 +66,11 @@ SlotsByLabel assign_steps(const Scenario& scenario) {
 }
 
 std::map<protocol::Slot, std::vector<StepPattern>> list_patterns(const Scenario& scenario,
-                                                                 const SlotsByLabel& slots) {
+                                                                 const SlotsByLabel& slots,
+                                                                 bool ignores_position) {
+  std::map<protocol::Slot, std::size_t> steps_left;
+  for (const auto& [label, slot] : slots) ++steps_left[slot];
+  std::set<protocol::Slot> open;
   std::map<protocol::Slot, std::vector<StepPattern>> patterns;
   std::map<std::string, std::string> positions;  // among the steps of their slot, by label
   std::size_t barriers = 0;
@@ -85,7 +90,12 @@ std::map<protocol::Slot, std::vector<StepPattern>> list_patterns(const Scenario&
       pattern.repeats.reset();
       if (pattern.only_if && positions.contains(pattern.only_if->step.value))
         pattern.only_if->step.value = "#" + positions[pattern.only_if->step.value];
-      own.push_back({std::move(pattern), barriers, before != nullptr && *before == *slot});
+      open.erase(*slot);
+      own.push_back(ignores_position
+                        ? StepPattern{std::move(pattern)}
+                        : StepPattern{std::move(pattern), barriers,
+                                      before != nullptr && *before == *slot, !open.empty()});
+      if (--steps_left[*slot] > 0) open.insert(*slot);
     }
   }
   return patterns;
@@ -93,9 +103,9 @@ std::map<protocol::Slot, std::vector<StepPattern>> list_patterns(const Scenario&
 
 }  // namespace
 
-RepeatedSlots find_repeated_slots(const Scenario& scenario) {
+RepeatedSlots find_repeated_slots(const Scenario& scenario, bool ignores_position) {
   const SlotsByLabel slots = assign_steps(scenario);
-  const auto patterns = list_patterns(scenario, slots);
+  const auto patterns = list_patterns(scenario, slots, ignores_position);
   std::vector<std::vector<protocol::Slot>> classes;
   for (const auto& entry : patterns) {
     const auto is_alike = [&](const auto& each) {

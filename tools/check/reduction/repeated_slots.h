@@ -15,6 +15,8 @@ struct RepeatedSlots {
   std::map<std::string, protocol::Slot> steps = {};  // the slot of each of their steps, by label
 };
 
-RepeatedSlots find_repeated_slots(const Scenario& scenario);
+// With `ignores_position`, it does not matter which other steps precede or surround those of a
+// slot.
+RepeatedSlots find_repeated_slots(const Scenario& scenario, bool ignores_position = false);
 
 }  // namespace slotlab::scenario

@@ -42,6 +42,12 @@ void omit_uninvolved_shards(const std::vector<std::string>& involved, scenario::
   keep(*std::ranges::max_element(cluster.nodes, {}, get_epoch), scenario::kMaxNodes);
   const std::size_t wanted = std::clamp(3 * count, scenario::kMaxNodes / 4, scenario::kMaxNodes);
   for (const NodeSpec& node : cluster.nodes) keep(node, wanted);
+  if (2 * needed.size() >= kept.size() && 2 * needed.size() < sizes.size()) {
+    throw InputError(fmt::format(
+        "--nodes: the question involves {} shards and the majority that can outvote them, and at "
+        "most {} nodes can be simulated; ask about fewer",
+        needed.size(), scenario::kMaxNodes));
+  }
   cluster.dump.omitted_shards = sizes.size() - kept.size();
   const auto is_omitted = [&](const NodeSpec& node) { return !kept.contains(get_shard(node)); };
   protocol::SlotRanges slots;

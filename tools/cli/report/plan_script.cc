@@ -27,7 +27,8 @@ class PlanWriter {
     }
     for (const scenario::OperatorSpec& op : scenario_.operators) {
       if (&op != &scenario_.operators.front() && !op.wait_for)
-        lines_.emplace_back("# In the rehearsal, the rest runs at the same time as the above.");
+        lines_.emplace_back(
+            "# In the rehearsal, the rest overlaps the above, so this can end otherwise.");
       add_operator(op);
     }
     append_range(setup_, lines_);
@@ -90,6 +91,8 @@ class PlanWriter {
                      : arg.kind == Kind::node_address ? format_address(arg.text, " ")
                                                       : shell_quote(arg.text));
     }
+    if (scenario::find_command_action(*step.send) == "MEET")
+      line += " " + format_bus_port(step.send->args.back().text);
     if (!step.until) return lines_.push_back(line);
     const oper::Condition& until = *step.until;
     const std::string pattern =
@@ -110,6 +113,15 @@ class PlanWriter {
     if (const auto& id = scenario_.node(name)->id) return id->value;
     append_if_absent(setup_, fmt::format("{}_ID=$({} CLUSTER MYID)", name, call(name)));
     return fmt::format("${}_ID", name);
+  }
+
+  // It need not be the port plus 10,000.
+  std::string format_bus_port(const std::string& name) {
+    append_if_absent(
+        setup_,
+        fmt::format(R"({}_BUS=$({} CLUSTER NODES | sed -n 's/.*@\([0-9]*\).*myself.*/\1/p'))", name,
+                    call(name)));
+    return fmt::format("${}_BUS", name);
   }
 
   std::string call(const std::string& node) const {

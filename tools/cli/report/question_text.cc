@@ -212,7 +212,9 @@ std::string describe_question(const CheckTarget& target, const AnswerScope& scop
   if (faults.empty())
     text = procedure.empty() ? "the cluster runs without a fault" : procedure + ", without a fault";
   std::vector<std::string> details = {name_server(target)};
-  if (const std::size_t kept = whole.master_names().size(); whole.dump.omitted_shards > 0)
+  const auto is_shard = [](const auto& node) { return node.joined && !node.replica_of; };
+  const auto kept = static_cast<std::size_t>(std::ranges::count_if(whole.nodes, is_shard));
+  if (whole.dump.omitted_shards > 0)
     details.push_back(
         fmt::format("{} of {} shards", kept, format_number(kept + whole.dump.omitted_shards)));
   if (const std::uint64_t keys = count_all_keys(whole))

@@ -185,7 +185,8 @@ Json search_to_json(const CheckResult& check) {
   json["bounded"] = bounded_search_to_json(result);
   json["states"] = search.states;
   json["transitions"] = search.transitions;
-  json["states_generated"] = search.transitions + target.space->initial().size();
+  json["states_generated"] =
+      search.states == 0 ? 0 : search.transitions + target.space->initial().size();
   json["depth"] = search.depth;
   json["levels"] = search.states > 0 ? search.depth + 1 : 0;
   json["rounds"] = search.rounds;

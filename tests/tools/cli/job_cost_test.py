@@ -55,5 +55,5 @@ def test_the_odd_slot_of_a_long_procedure_gets_a_client(slotlab, write_file):
 @pytest.mark.parametrize("fault", ["none", "C1"])
 def test_traffic_that_outgrows_the_migration_is_named(slotlab, fault):
     args = ("--slots", "0-99", "--traffic", 100_000, "--crash", fault, "--delays", 0, "--runs", 5)
-    report = slotlab.json("check", *args, "--threads", 1, status=3)
-    assert "because of the traffic" in report["headline"]
+    report = slotlab.output("check", *args, "--threads", 1, status=3)
+    assert "because of the traffic" in flatten(report.split("\n\n")[0])

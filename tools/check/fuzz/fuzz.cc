@@ -60,9 +60,9 @@ std::string describe_gap(const CheckResult& result) {
   if (result.decision.status != AnalysisStatus::inconclusive) return {};
   if (!coverage.has_stopped_early()) return describe_inconclusive(result);
   if (!coverage.describe_unmodelled().empty()) return coverage.describe_unmodelled();
-  if (!coverage.unconfirmed_property.empty()) return "the last runs were not judged";
-  const std::string* const gap = find_first_if(coverage.gaps, std::ranges::size);
-  return gap ? *gap : "";
+  const bool has_unjudged_run =
+      !coverage.unconfirmed_property.empty() || result.jobs.back().search.needs_longer_links;
+  return has_unjudged_run ? "the last runs were not judged" : "";
 }
 
 struct Generator {

@@ -70,7 +70,9 @@ void add_searched_examples(std::vector<Example> examples, const sim::Budget& bud
       return each.outcome >= example.finding.worst_kind();
     };
     if (example.is_side_risk && std::ranges::any_of(result.endings, is_as_bad)) continue;
-    if (names_properties || wants.joined_runs || !find_ending(result.endings, example))
+    const bool is_only_counted = question.search.sample && !tells;  // Shrinking takes longer.
+    if (!is_only_counted &&
+        (names_properties || wants.joined_runs || !find_ending(result.endings, example)))
       explain_example(result.target(), budget, tells, example);
     if (!names_properties) report_by_damage(example);
     add_example(std::move(example), result.endings);

@@ -13,7 +13,7 @@ inline constexpr std::uint32_t kMaxDelays = 100;
 // The parts of a system that a search exercised.
 struct SearchCoverage {
   std::vector<std::uint64_t> injected;   // by fault rule: the number of runs with that fault
-  std::vector<std::uint32_t> max_phase;  // by actor: the greatest Actor::phase()
+  std::vector<std::uint32_t> max_phase;  // by actor: its greatest phase(), or 0 for a server
 
   void add(const SearchCoverage& other);
   auto members() { return std::tie(injected, max_phase); }  // see sim/parallel/wire.h

@@ -58,13 +58,14 @@ expect: data loss
 def test_a_time_limit_never_clears_what_fewer_runs_have_shown(slotlab, tmp_path, seed, status):
     """The walks are the same with and without a limit, which only ends them sooner."""
     args = ("fuzz", "--seed", seed, "--threads", 1)
-    known = slotlab.json(*args, "--count", 1, "--runs", 36, status=status)["statistics"]["runs"]
-    for limit in (round(4 * 1.3**exponent) for exponent in range(16)):
+    default_runs, enough_runs = 64, 36  # without the fault, and then again with it
+    slotlab.json(*args, "--count", 1, "--runs", enough_runs, status=status)
+    for limit in (round(8 * 1.1**exponent) for exponent in range(36)):
         result = slotlab.run(*args, "--json", "--max-time", f"{limit}ms", "--out", tmp_path)
         counts = json.loads(result.stdout)["statistics"]
         assert result.returncode in (0, 1, 3)
         if result.returncode == 0:
-            assert counts["scenarios"] == 1 and 0 < counts["runs"] < 3 * known
+            assert counts["scenarios"] == 1 and 0 < counts["runs"] < default_runs + enough_runs
 
 
 @pytest.mark.no_sanitize

@@ -110,16 +110,24 @@ class SnapshotState final : public sim::SystemView {
   const sim::System& system() const override { return *system_; }
 
  private:
+  // Each view of a large cluster asks for each ID. The identities are in the order of their IDs.
+  protocol::NodeId find_id(const std::string& id) const {
+    const std::vector<protocol::Identity>& all = roles_.directory.identities;
+    const auto found = std::ranges::lower_bound(all, id, {}, &protocol::Identity::id);
+    if (found == all.end() || found->id != id) return protocol::kNoNode;
+    return protocol::NodeId{static_cast<std::uint8_t>(found - all.begin())};
+  }
+
   // The model names a shard after one of its nodes.
   protocol::NodeId find_shard(const protocol::NodeLine& myself) {
     if (myself.shard_id.empty()) return protocol::kNoNode;
-    return shards_.try_emplace(myself.shard_id, roles_.directory.by_id(myself.id)).first->second;
+    return shards_.try_emplace(myself.shard_id, find_id(myself.id)).first->second;
   }
 
   node::NodeState make_state(const std::string& id, const NodeSnapshot* node) {
     node::NodeState state;
     node::DurableState& config = state.config;
-    config.me = roles_.directory.by_id(id);
+    config.me = find_id(id);
     const bool is_unknown = node == nullptr && !is_complete_;
     config.nodes[config.me] = {.replica = node == nullptr && is_complete_};
     config.owner.assign(roles_.slots.count(), is_unknown ? config.me : protocol::kNoNode);
@@ -151,20 +159,20 @@ class SnapshotState final : public sim::SystemView {
       }
     };
     for (const protocol::NodeLine& line : view.nodes) {
-      const protocol::NodeId id = roles_.directory.by_id(line.id);
+      const protocol::NodeId id = find_id(line.id);
       node::NodeRecord& record = config.nodes[id];
       record = {.replica = line.replica, .config_epoch = line.epoch};
       record.fail = line.fail;
       record.handshake = line.handshake;
-      if (!line.master_id.empty()) record.master = roles_.directory.by_id(line.master_id);
+      if (!line.master_id.empty()) record.master = find_id(line.master_id);
       for (const protocol::SlotRange range : line.slots) assign(config.owner, range, id);
     }
     config.current_epoch = view.current_epoch;
     for (const protocol::OpenSlot& open : view.myself().migrating) {
-      assign(config.migrating_to, {open.slot, open.slot}, roles_.directory.by_id(open.id));
+      assign(config.migrating_to, {open.slot, open.slot}, find_id(open.id));
     }
     for (const protocol::OpenSlot& open : view.myself().importing) {
-      assign(config.importing_from, {open.slot, open.slot}, roles_.directory.by_id(open.id));
+      assign(config.importing_from, {open.slot, open.slot}, find_id(open.id));
     }
   }
 

@@ -22,10 +22,7 @@ bool Directory::has_smaller_id(NodeId a, NodeId b) const {
 }
 
 NodeId Directory::by_id(std::string_view id) const {
-  // The snapshot of a large cluster asks for each ID in each view, and most differ at once.
-  return find_identity(*this, [&](const Identity& identity) {
-    return (id.empty() || identity.id.ends_with(id.back())) && identity.id == id;
-  });
+  return find_identity(*this, [&](const Identity& identity) { return identity.id == id; });
 }
 
 NodeId Directory::by_name(std::string_view name) const {

@@ -169,9 +169,10 @@ Step parse_link(WordReader& words) {
 std::string read_fault_target(WordReader& words) {
   const std::string word = words.next();
   if (words.scope.place != kInSession) return find_node_name(words.scope, word);
-  for (const std::string_view node : split(word, '+'))
-    find_node_name(words.scope, std::string(node));
-  return word;
+  const auto find = [&](std::string_view node) {
+    return find_node_name(words.scope, std::string(node));
+  };
+  return join(map_to_vector(split(word, '+'), find), "+");
 }
 
 Step parse_crash(WordReader& words) {
@@ -363,6 +364,7 @@ std::string suggest_word(const std::string& word, const StepScope& scope) {
       return fmt::format("; did you mean 'CLUSTER {}'?", to_upper(name));
     for (const std::string& command : list_redis_commands()) known.push_back(to_lower(command));
   }
+  if (!scope.suggested.empty()) known = scope.suggested;
   if (const std::string hint = did_you_mean(name, known); !hint.empty()) return hint;
   if (scope.place == kInSession) return "; 'help' lists the commands";
   if (scope.place == kInServe) return "; 'help' in slotlab serve lists them";
@@ -371,13 +373,32 @@ std::string suggest_word(const std::string& word, const StepScope& scope) {
 
 // A session rejects what the model lacks. Elsewhere, the node's reply to it is the result.
 void require_modelled_command(std::string_view text, const StepScope& scope) {
-  const std::string name = to_lower(split_whitespace(text).front());
+  const std::string word(split_whitespace(text).front());
+  const std::string name = to_lower(word);
   const auto* const spec = find_by(node::command_specs(), &node::CommandSpec::name, name);
-  if (!spec) throw InputError("unknown command " + quote_input(name) + suggest_word(name, scope));
+  if (!spec) throw InputError("unknown command " + quote_input(word) + suggest_word(name, scope));
   if (spec->has('?')) {  // a command that the model only knows by name
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",
                                  to_upper(name)));
   }
+}
+
+// Returns the command with the names of its nodes as the scenario spells them. A key stays as it
+// is.
+std::string respell_nodes(const Tree& command, const StepScope& scope) {
+  std::vector<std::string> spellings = list_scope_nodes(scope);
+  for (const std::string& word : protocol::split_quoted(command.text).value_or(protocol::Args())) {
+    if (respell_node(scope, word) != word) spellings.push_back(word);
+  }
+  if (spellings.size() == scope.nodes.size()) return command.text;
+  const std::string file;
+  const auto spell = [&](const oper::CommandArg& arg) {
+    return arg.is_node() ? respell_node(scope, arg.text) : arg.text;
+  };
+  const auto args = parse_command({command, {}, file, "the command"}, spellings, false).args;
+  const protocol::Args words = map_to_vector(args, spell);
+  const bool is_same = words == map_to_vector(args, &oper::CommandArg::text);
+  return is_same ? command.text : protocol::format_quoted(words);
 }
 
 // `target` is "A", "A/2" for a second connection, or "A/&1" for one whose reply is read later.
@@ -395,9 +416,10 @@ Step parse_command_step(const std::string& target, std::string_view text, const 
   if (text.empty()) throw InputError(fmt::format("expected a command, as in '{}> PING'", target));
   if (scope.place == kInSession) require_modelled_command(text, scope);
   // Reuse the parser of scenario files. Its errors are rethrown without their file position.
-  const Tree tree{.kind = Tree::Kind::scalar, .at = {}, .text = std::string(text)};
+  Tree tree{.kind = Tree::Kind::scalar, .at = {}, .text = std::string(text)};
   const std::string file;
   try {
+    tree.text = respell_nodes(tree, scope);
     send.command = parse_command({tree, {}, file, "the command"}, list_scope_nodes(scope),
                                  /*allows_unknown=*/scope.place != kInSession);
   } catch (const InputError& error) {
@@ -405,7 +427,8 @@ Step parse_command_step(const std::string& target, std::string_view text, const 
     throw InputError(error.message() +
                      (sends_any ? "; an argument in single quotes is sent as it is" : ""));
   }
-  return {.action = std::move(send), .text = fmt::format("{}> {}", target, text)};
+  return {.action = std::move(send),
+          .text = fmt::format("{}> {}", respell_node(scope, target), tree.text)};
 }
 
 // Returns the words that say what happens to the command, such as {"delay", "300ms"}.
@@ -477,9 +500,19 @@ StepScope make_step_scope(StepPlace place, const std::vector<std::string>& nodes
   return scope;
 }
 
+std::string respell_node(const StepScope& scope, const std::string& word) {
+  if (scope.place != kInSession || contains(scope.nodes, word, &protocol::Identity::name))
+    return word;
+  const auto* const node = find_first_if(scope.nodes, [&](const protocol::Identity& each) {
+    return equals_ignore_case(each.name, word);
+  });
+  return node ? node->name : word;
+}
+
 std::string find_node_name(const StepScope& scope, const std::string& word) {
+  const std::string name = respell_node(scope, word);
   for (const protocol::Identity& node : scope.nodes) {
-    if (word == node.name || (node.port != 0 && word == node.address())) return node.name;
+    if (name == node.name || (node.port != 0 && word == node.address())) return node.name;
   }
   throw InputError(format_unknown("node", word, list_scope_nodes(scope)));
 }
@@ -498,6 +531,8 @@ Step parse_step(const protocol::Args& words, const StepScope& scope) {
   Step step = word->parse(reader);
   reader.expect_end();
   protocol::Args canonical = words;
+  if (!std::holds_alternative<OperatorAction>(step.action))  // Its words are labels.
+    canonical = map_to_vector(words, std::bind_front(respell_node, std::cref(scope)));
   canonical.front() = name;
   step.text = protocol::format_quoted(canonical);
   return step;
@@ -523,7 +558,8 @@ Step parse_step(std::string_view text, const StepScope& scope) {
     step.text.insert(0, "try ");
     return step;
   }
-  if (word == nullptr && contains(scope.nodes, first, &protocol::Identity::name))
+  if (word == nullptr &&
+      contains(scope.nodes, respell_node(scope, first), &protocol::Identity::name))
     return parse_command_step(first, rest, scope);
   if (word == nullptr && !scope.default_node.empty())
     return parse_command_step(scope.default_node, text, scope);

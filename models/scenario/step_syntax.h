@@ -27,8 +27,12 @@ struct StepScope {
   StepPlace place = kInSession;
   std::vector<protocol::Identity> nodes = {};  // If one has a port, its address names it too.
   std::string default_node = {};  // gets a command that names no node; if empty, that is an error
+  std::vector<std::string> suggested = {};  // for an unknown word; if empty, all of the place
 };
 StepScope make_step_scope(StepPlace place, const std::vector<std::string>& nodes);
+
+// In a session, a node can be named in any case. Returns its name then, and otherwise `word`.
+std::string respell_node(const StepScope& scope, const std::string& word);
 
 // ERRORS: the parsers throw InputError without a location. It may contain the unescaped input.
 

@@ -1,13 +1,14 @@
 # The command line. It is built as a library so that tests can link it; the executable adds main().
 
-# Embed the page and its levels.
+# Embed the page, its levels, and the guide to which one of them leads.
+set(guide ${PROJECT_SOURCE_DIR}/docs/howto/interrupted-reshard.md)
 file(GLOB page_parts CONFIGURE_DEPENDS ../learn/page/* ../learn/levels/*)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
-  COMMAND ${CMAKE_COMMAND} -DLEARN=${PROJECT_SOURCE_DIR}/tools/learn
+  COMMAND ${CMAKE_COMMAND} -DLEARN=${PROJECT_SOURCE_DIR}/tools/learn -DGUIDE=${guide}
           -DOUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_template.cc
           -P ${CMAKE_CURRENT_SOURCE_DIR}/web/embed_page.cmake
-  DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts}
+  DEPENDS web/embed_page.cmake ${PROJECT_SOURCE_DIR}/cmake/literals.cmake ${page_parts} ${guide}
   VERBATIM)
 
 # `check` on the model needs only this library; see without_commands.cc.

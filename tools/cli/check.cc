@@ -375,7 +375,8 @@ void declare(CLI::App& command, CheckOptions& options) {
       ->excludes("--property", "--ending", "--out");
   move_to_group(command, kExpertGroup,
                 {"--property", "--goal", "--fail-on", "--junit", "--sarif", "--no-reduction",
-                 "--stop-at", "--max-depth", "--search"});
+                 "--stop-at", "--max-depth", "--search", "--delays", "--no-frequency", "--trace",
+                 "--quiet", "--shard", "--traffic", "--persistence"});
 }
 
 }  // namespace

@@ -18,11 +18,12 @@ namespace {
 using LineKind = StoryLine::Kind;
 using Commands = std::vector<const OperatorCommand*>;
 
-// Returns "Step 4", "Steps 1 to 3" or "mover's steps 2 and 4". A tool has no steps to name.
+// Returns "Step 4", "Steps 1 to 3" or "Steps 2 and 4 of the operator 'mover'". A tool has no steps
+// to name.
 std::string name_story_steps(const scenario::Scenario& scenario, const std::string& sender,
                              const std::vector<std::string>& labels) {
   const bool is_alone = scenario.operators.size() == 1;
-  if (labels.front().empty()) return is_alone ? "The tool" : sender;
+  if (labels.front().empty()) return is_alone ? "The tool" : "The operator '" + sender + "'";
   constexpr std::size_t kMaxListed = 8;
   const auto* const op =
       find_by(scenario.operators, &scenario::OperatorSpec::name, Sourced<std::string>{sender});
@@ -34,9 +35,10 @@ std::string name_story_steps(const scenario::Scenario& scenario, const std::stri
       std::string_view("123456789").find(join(labels, "")) != std::string_view::npos;
   const bool is_range = is_long_run || (labels.size() > 2 && has_next_digits);
   return fmt::format(
-      "{}{} {}", is_alone ? "Step" : sender + "'s step", labels.size() > 1 ? "s" : "",
+      "Step{} {}{}", labels.size() > 1 ? "s" : "",
       is_range ? oper::quote_label(labels.front()) + " to " + oper::quote_label(labels.back())
-               : join_with_and(map_to_vector(labels, oper::quote_label)));
+               : join_with_and(map_to_vector(labels, oper::quote_label)),
+      is_alone ? "" : " of the operator '" + sender + "'");
 }
 
 bool is_query(const OperatorCommand& command) {

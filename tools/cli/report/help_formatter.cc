@@ -28,13 +28,15 @@ std::vector<std::string> list_option_choices(const CLI::Option& option) {
   return CLI::detail::split(type.substr(begin + 1, type.rfind('}') - begin - 1), ',');
 }
 
-// Puts the expert options last, and appends the footer verbatim: recent versions of CLI11 would
-// reflow it, which removes the layout of the examples.
+// Puts the options that state a question first, and the expert options last. Appends the footer
+// verbatim: recent versions of CLI11 would reflow it, which removes the layout of the examples.
 std::string HelpFormatter::make_help(const CLI::App* app, std::string name,
                                      CLI::AppFormatMode mode) const {
   std::vector<std::string> groups = app->get_groups();
-  std::ranges::stable_partition(groups,
-                                [](const auto& group) { return !group.starts_with("Expert"); });
+  std::ranges::stable_sort(groups, {}, [](const std::string& group) {
+    const bool states_question = group.starts_with("Faults") || group.starts_with("Cluster");
+    return std::pair(!states_question, group.starts_with("Expert"));
+  });
   std::string options;
   for (const std::string& group : groups) {
     const auto members = app->get_options([&](const CLI::Option* option) {

@@ -1,5 +1,5 @@
 # Inlines the CSS and JavaScript into page.html, and writes it and the levels as a C++ source file.
-# Usage: cmake -DLEARN=<directory> -DOUTPUT=<file.cc> -P embed_page.cmake
+# Usage: cmake -DLEARN=<directory> -DGUIDE=<file.md> -DOUTPUT=<file.cc> -P embed_page.cmake
 include("${CMAKE_CURRENT_LIST_DIR}/../../../cmake/literals.cmake")
 set(styles base task stage crashes dialogs plot map)
 # In dependency order. The scripts are concatenated into one module with imports and exports
@@ -23,6 +23,8 @@ foreach(name IN LISTS scripts)
   string(APPEND script "${text}")
 endforeach()
 file(READ "${LEARN}/page/worker.js" worker)
+file(READ "${GUIDE}" guide)
+string(REPLACE "SLOTLAB_GUIDE" "${guide}" page "${page}")
 string(REPLACE "SLOTLAB_WORKER" "${worker}" page "${page}")
 string(REPLACE "SLOTLAB_STYLE" "${style}" page "${page}")
 string(REPLACE "SLOTLAB_SCRIPT" "${script}" page "${page}")

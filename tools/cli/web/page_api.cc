@@ -17,8 +17,9 @@
 #include "tools/cli/report/cell_text.h"
 #include "tools/cli/report/ending_table.h"
 #include "tools/cli/web/cluster_json.h"
-#include "tools/learn/session/level.h"
 #include "tools/learn/session/procedure.h"
+#include "tools/learn/session/referee.h"
+#include "tools/learn/session/slips.h"
 
 namespace slotlab::cli {
 namespace {
@@ -61,6 +62,7 @@ Json level_to_page_json(const learn::Level& level) {
   json["title"] = level.title;
   json["intro"] = level.intro;
   json["lesson"] = level.lesson;
+  json["links_guide"] = level.links_guide;
   json["hide"] = level.hidden;  // parts of the page
   json["crash_map"] = level.crash_map;
   json["removable_rules"] = map_to_vector(
@@ -206,7 +208,7 @@ class PageApi::Attempt {
 
   // Executes a line and returns its entry, with one frame per visible event.
   Json run(const std::string& text, const std::string& default_node) {
-    const scenario::Step line = session_.parse(text, default_node);
+    const scenario::Step line = session_.parse(text, default_node, accepted_words_);
     const bool shows_epochs = !level_ || !contains(level_->hidden, "epochs");
     Json frames = Json::array();
     const auto add_frame = [&](steps::EventExecutor& executor, const steps::EventRecord& record) {
@@ -361,6 +363,8 @@ class PageApi::Attempt {
 
   std::vector<std::string> key_;  // see identify_page_session()
   std::optional<learn::Level> level_;
+  std::vector<std::string> accepted_words_ =
+      learn::list_accepted_words(level_.value_or(learn::Level()));
   learn::Session session_;
   learn::LevelProgress progress_;
   PageLines lines_;                     // without the level's setup

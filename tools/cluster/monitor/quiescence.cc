@@ -1,7 +1,6 @@
 #include "tools/cluster/monitor/quiescence.h"
 
 #include <algorithm>
-#include <map>
 #include <vector>
 
 #include "sim/base/text.h"
@@ -14,25 +13,29 @@ constexpr sim::Duration kForgetTimeout = sim::seconds(60);  // CLUSTER_BLACKLIST
 
 // The part of a CLUSTER NODES line on which all nodes should eventually agree.
 struct AgreedEntry {
-  std::string master_id;
+  std::string id, master_id;
   protocol::Epoch epoch = 0;  // 0 for a node without slots, whose epoch is not compared
   bool pfail = false, fail = false;
   std::vector<protocol::SlotRange> slots;
   bool operator==(const AgreedEntry&) const = default;
 };
 
-std::map<std::string, AgreedEntry> make_agreed_view(const properties::LocalView& view) {
-  std::map<std::string, AgreedEntry> entries;
-  for (const protocol::NodeLine& line : view.nodes) {
+// The entries are in the order of their IDs.
+std::vector<AgreedEntry> make_agreed_view(std::vector<protocol::NodeLine> lines) {
+  std::vector<AgreedEntry> entries;
+  entries.reserve(lines.size());
+  for (protocol::NodeLine& line : lines) {
     if (line.handshake) continue;
     const protocol::Epoch epoch = line.slots.empty() ? 0 : line.epoch;
-    entries[line.id] = {line.master_id, epoch, line.pfail, line.fail, line.slots};
+    entries.push_back({std::move(line.id), std::move(line.master_id), epoch, line.pfail, line.fail,
+                       std::move(line.slots)});
   }
+  std::ranges::sort(entries, {}, &AgreedEntry::id);
   return entries;
 }
 
 struct Observation {
-  std::vector<std::map<std::string, AgreedEntry>> views;  // of the running nodes, by node ID
+  std::vector<std::vector<AgreedEntry>> views;  // of the running nodes
   bool is_complete = true;  // the view of every running node is known, and none of them is busy
   bool is_pending = false;  // failure detection, a failover, a handshake or a sync has yet to end
 
@@ -58,9 +61,9 @@ bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node
 
 Observation observe_views(Cluster& cluster, const Membership& membership) {
   Observation result;
-  const properties::ClusterSnapshot all = cluster.snapshot();
+  properties::ClusterSnapshot all = cluster.snapshot();
   const auto members = membership.select_members(all);
-  for (const properties::NodeSnapshot& node : all.nodes) {
+  for (properties::NodeSnapshot& node : all.nodes) {
     if (node.status != sim::Status::up) continue;
     if (cluster.is_busy(node.name)) result.is_complete = false;
     const auto is_known = [&](const properties::NodeSnapshot& member) {
@@ -70,8 +73,8 @@ Observation observe_views(Cluster& cluster, const Membership& membership) {
       // A node outside the cluster that still knows a member may rejoin.
       if (node.view && std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
     } else if (node.view) {
-      result.views.push_back(make_agreed_view(*node.view));
       if (expects_change(cluster, node)) result.is_pending = true;
+      result.views.push_back(make_agreed_view(std::move(node.view->nodes)));
     } else {
       result.is_complete = false;
     }

@@ -134,7 +134,10 @@ void EventExecutor::run(const scenario::SendAction& command) {
   const auto idle = find_index(calls_, std::string(), &Call::line);  // a console without a command
   if (!idle) throw InputError(fmt::format("{} commands still wait for a reply", calls_.size()));
   const sim::ActorId console = model_->consoles[*idle];
-  calls_[*idle] = {fmt::format("{}> {}", command.node(), command.command.command_text.value),
+  const bool is_asking = std::ranges::any_of(get_node(target).state().memory.connections,
+                                             [](const auto& each) { return each.second.asking; });
+  calls_[*idle] = {{fmt::format("{}> {}", command.node(), command.command.command_text.value),
+                    command, is_asking},
                    static_cast<const Console&>(world_.actor(console)).reply_count()};
   auto message = std::make_shared<protocol::Command>();
   message->args = oper::Binding{model_->roles->directory, {}}.resolve(command.command.args);

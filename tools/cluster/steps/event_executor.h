@@ -22,9 +22,13 @@
 
 namespace slotlab::steps {
 
-// The reply to a typed command.
-struct TypedReply {
-  std::string line;   // Step::text of the command
+struct TypedCommand {
+  std::string line = {};  // its Step::text
+  scenario::SendAction sent = {};
+  bool follows_asking = false;  // The node still had an ASKING in force.
+};
+
+struct TypedReply : TypedCommand {
   std::string reply;  // format_reply() of `value`
   protocol::Reply value;
 };
@@ -96,8 +100,8 @@ class EventExecutor {
     sim::Action action;
     sim::Instant at;
   };
-  struct Call {  // A typed command that awaits its reply. A Console (model.h) sends one at a time.
-    std::string line = {};           // empty: the console is free
+  // It awaits its reply. A Console (model.h) sends one at a time, and is free if `line` is empty.
+  struct Call : TypedCommand {
     std::size_t replies_before = 0;  // Console::reply_count() when the command was sent
   };
 

@@ -70,7 +70,7 @@ bool EventExecutor::record(EventRecord result) {
     const auto& console = static_cast<const Console&>(world_.actor(model_->consoles[i]));
     if (calls_[i].line.empty() || console.reply_count() == calls_[i].replies_before) continue;
     result.is_visible = true;
-    result.answers.push_back({std::exchange(calls_[i].line, {}),
+    result.answers.push_back({std::exchange(calls_[i], {}),
                               format_reply(console.last_reply(), model_->roles->directory),
                               console.last_reply()});
     answers_.push_back(result.answers.back());

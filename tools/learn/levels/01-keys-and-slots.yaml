@@ -29,9 +29,9 @@ scenario: |
     C: {slots: [10923-16383]}
 any-order: true
 goals:
-  - {text: Store a key on A, sent: "A> SET", reply: OK}
-  - {text: Store a key on B, sent: "B> SET", reply: OK}
-  - {text: Store a key on C, sent: "C> SET", reply: OK}
+  - {text: Store a key on A, reply: written, node: A}
+  - {text: Store a key on B, reply: written, node: B}
+  - {text: Store a key on C, reply: written, node: C}
 moves:
   - A> SET alice 1
   - B> SET bob 2

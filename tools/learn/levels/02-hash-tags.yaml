@@ -26,11 +26,9 @@ setup:
   - B> SET bob Bob
 any-order: true
 goals:
-  - {text: Try to read two keys of different slots, reply: "(error) CROSSSLOT"}
-  - {text: "Store a key with the hash tag `{alice}`", sent: ["A> ", SET, "{alice}"], reply: OK}
-  - text: Read it and `alice` with one `MGET`
-    sent: ["A> MGET", " alice ", "{alice}"]
-    reply: ['1) "', '2) "']
+  - {text: Try to read two keys of different slots, reply: CROSSSLOT}
+  - {text: "Store a key with the hash tag `{alice}`", reply: written, keys: ["{alice}"]}
+  - {text: Read it and `alice` with one `MGET`, reply: read, keys: [alice, "{alice}"]}
 moves:
   - B> MGET alice bob
   - A> SET {alice}:cart apples

@@ -15,7 +15,7 @@ lesson: |
 
   A client could read both keys at every moment. The next levels show how.
 hide: [epochs, time]
-commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ...]
+commands: [MIGRATE <node> <key> 0 <timeout>, MIGRATE <node> <key> 0 <timeout> KEYS ...]
 steps-in-order: true
 slot: 749
 scenario: |
@@ -45,6 +45,11 @@ steps:
 goals:
   - {text: B has both keys, state: "B.key(alice) and B.key({alice}:cart)"}
   - {text: All nodes see B as the owner, state: owner(749) = B and no-open-slots}
+mistakes:
+  - text: >-
+      A key has left A before step 2, so A does not send clients to B for it. They read (nil).
+    state: >-
+      (B.key(alice) or B.key({alice}:cart)) and A.owner(749) = A and A.migrating(749) = none
 solution:
   - B> CLUSTER SETSLOT 749 IMPORTING A
   - A> CLUSTER SETSLOT 749 MIGRATING B

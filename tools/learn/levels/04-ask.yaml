@@ -30,8 +30,8 @@ setup:
   - A> MIGRATE B alice 0 5000
 any-order: true
 goals:
-  - {text: Get an ASK reply from A, sent: "A> ", reply: "(error) ASK"}
-  - {text: Read `alice` from B, sent: "B> GET alice", reply: '"Alice"'}
+  - {text: Get an ASK reply from A, reply: ASK, node: A}
+  - {text: Read `alice` from B, reply: read, node: B, keys: [alice]}
 moves:
   - A> GET alice
   - B> ASKING

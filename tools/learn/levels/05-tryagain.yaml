@@ -16,7 +16,7 @@ lesson: |
   After TRYAGAIN, a client waits and repeats the command. So a move that stops halfway blocks such
   commands.
 hide: [epochs, time]
-commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ...]
+commands: [MIGRATE <node> <key> 0 <timeout>, MIGRATE <node> <key> 0 <timeout> KEYS ...]
 slot: 749
 scenario: |
   dialect: redis-7.0
@@ -32,12 +32,13 @@ setup:
   - A> CLUSTER SETSLOT 749 MIGRATING B
 goals:
   - text: Split the keys, and get a TRYAGAIN reply
-    reply: "(error) TRYAGAIN"
+    reply: TRYAGAIN
+    keys: [alice, "{alice}:cart"]
     state: B.key(alice) or B.key({alice}:cart)
   - text: Then read both keys with one `MGET`
-    sent: ["B> MGET", " alice ", "{alice}:cart"]
-    reply: ['1) "', '2) "']
-    state: B.key(alice) and B.key({alice}:cart)
+    reply: read
+    node: B
+    keys: [alice, "{alice}:cart"]
 mistakes:
   - text: Both keys reached B before any command found them split.
     state: B.key(alice) and B.key({alice}:cart)

@@ -9,7 +9,7 @@ lesson: |
   A sends new keys to B, but B is not importing the slot and sends them back. The client is in a
   **redirection loop** until step 1 arrives. That is why the destination prepares first.
 hide: [epochs, time]
-commands: [SET * *]
+commands: [SET <key> <value>]
 slot: 749
 scenario: |
   dialect: redis-7.0
@@ -28,9 +28,12 @@ steps:
     line: A> CLUSTER SETSLOT 749 MIGRATING B
 goals:
   - {text: Open the slot on A only, state: A.migrating(749) = B and B.importing(749) = none}
-  - {text: Get ASK from A, sent: "A> ", reply: "(error) ASK"}
-  - {text: Send `ASKING` to B, sent: "B> ASKING", reply: OK}
-  - {text: Get sent back to A, sent: "B> ", reply: "(error) MOVED 749 A"}
+  - {text: Get ASK from A, reply: ASK, node: A}
+  - text: Try B right after `ASKING`, and get sent back to A
+    reply: MOVED
+    node: B
+    keys: [749]
+    asking: true
 mistakes:
   - text: B is importing the slot, so it will serve the clients that A sends. There is no loop.
     state: B.importing(749) = A

@@ -10,7 +10,7 @@ intro: |
 lesson: |
   Neither the first claim nor the last one wins, only the greatest config epoch. Step 4 relies on
   that: B raises its epoch above all that it knows, so its claim beats the old claim of A.
-commands: [SET alice *]
+commands: [SET alice <value>]
 slot: 749
 scenario: |
   dialect: redis-7.0

@@ -14,7 +14,7 @@ lesson: |
 
   With the command `WAIT`, a client can wait for the replicas. `MIGRATE` does not wait, so a
   failover of the destination can lose keys that were written long ago.
-commands: [SET alice *]
+commands: [SET alice <value>]
 slot: 749
 scenario: |
   dialect: redis-7.0
@@ -32,12 +32,16 @@ setup:
   - A> SET alice Alice
   - settle
 goals:
-  - {text: Change `alice` on A, sent: "A> SET", state: A.key(alice) and not A.key(alice) = Alice}
+  - text: Change `alice` on A
+    reply: written
+    node: A
+    state: A.key(alice) and not A.key(alice) = Alice
   - {text: Let A1 replace A, state: A1.role = master}
-  - {text: Read the old value, sent: "A1> GET", reply: '"Alice"'}
+  - {text: Read the old value, reply: read, node: A1, keys: [alice], state: A1.key(alice) = Alice}
 mistakes:
   - text: You wrote the old value yourself. The cluster must lose the new one.
-    sent: "A> SET"
+    reply: written
+    node: A
     state: A.key(alice) = Alice
     after: 1
   - text: The write has reached A1, so it will survive the failover.

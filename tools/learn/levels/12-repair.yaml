@@ -12,10 +12,12 @@ intro: |
 lesson: |
   A slot is open only in the views of its source and its destination, so you must ask every master.
   Move the remaining keys first: a source that loses the slot deletes the keys that it still has.
-
-  For a real cluster, follow the guide "After an interrupted reshard", which is checked on servers.
+guide: true
 hide: [state]
-commands: [MIGRATE * * 0 *, MIGRATE * * 0 * KEYS ..., CLUSTER SETSLOT ...]
+commands:
+  - MIGRATE <node> <key> 0 <timeout>
+  - MIGRATE <node> <key> 0 <timeout> KEYS ...
+  - CLUSTER SETSLOT ...
 slot: 11879
 scenario: |
   dialect: redis-7.0

@@ -13,7 +13,7 @@ lesson: |
 
   Atomic migration removes open slots, ASK and TRYAGAIN. But A and B can still disagree on whether
   the slot was handed over.
-commands: [SET alice *]
+commands: [SET alice <value>]
 slot: 749
 scenario: |
   cluster:
@@ -32,12 +32,16 @@ steps:
 goals:
   - text: Crash B when only B knows that it owns the slot
     state: B.state = down and B.owner(749) = B and A.owner(749) = A
-  - {text: Change `alice` on A, sent: "A> SET", state: A.key(alice) and not A.key(alice) = Alice}
+  - text: Change `alice` on A
+    reply: written
+    node: A
+    state: A.key(alice) and not A.key(alice) = Alice
   - text: Make the cluster return to the old value
     state: B.state = up and owner(749) = B and B.key(alice) = Alice
 mistakes:
   - text: You wrote the old value yourself. The cluster must lose the new one.
-    sent: "A> SET"
+    reply: written
+    node: A
     state: A.key(alice) = Alice
     after: 2
   - text: B crashed before it owned the slot, so A simply keeps it.

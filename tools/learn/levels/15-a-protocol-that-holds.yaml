@@ -8,11 +8,12 @@ intro: |
 
   Then remove one rule in the menu at the top, and find the attack that returns.
 lesson: |
-  Without `slot-records`, epochs decide again, and the collision of level 10 deletes the keys.
+  Without `slot-records`, epochs decide again, and the attacks of the earlier levels return.
   Without `restore-waits-for-shard`, A deletes keys that only B has.
 
   With all rules, no order of steps, messages and this crash loses anything. The price: a migration
   waits for every replica.
+commands: [MIGRATE B alice 0 5000]
 steps-in-order: true
 slot: 749
 without:

@@ -1,11 +1,11 @@
 // The actions of the user on a session: they execute console lines, move between their entries (see
 // state.js) and ask for hints. links.js and procedure.js have further actions. None of them draws.
 
-import { isAnimated, sleep } from "./dom.js";
+import { isAnimated, revealStage, sleep } from "./dom.js";
 import { callEngine, hasEngine } from "./engine.js";
 import { narrateFrames, RANK, splitLine } from "./narration.js";
-import { addEntry, app, askAboutSession, enqueue, notify, select, shows,
-  startSession } from "./state.js";
+import { addEntry, app, askAboutSession, enqueue, findNextOfRun, notify, rejoinRun, resumeSession,
+  select, shows, startSession } from "./state.js";
 
 let playback = 0; // the number of the latest call of play(); an older call stops
 
@@ -45,12 +45,18 @@ export function runLine(line) { // `void` lets the next line run without awaitin
 export function goTo(findEntry) {
   app.isPlaying = false;
   return enqueue(() => {
+    if (!app.current) return; // The link could not be opened.
     select(findEntry() ?? app.current);
     notify("change");
   });
 }
 
 export const canPassTime = () => hasEngine && shows("time") && app.current.next_ms != null;
+
+// Within a run of the checker, the next change is that of the run.
+export function showNextChange() {
+  return findNextOfRun() ? goTo(() => rejoinRun(findNextOfRun())) : runLine("next");
+}
 
 // Redoes the undone entries one by one if there are any, and otherwise lets time pass.
 export async function play() {
@@ -75,7 +81,7 @@ export async function play() {
   notify("playback");
 }
 
-export const replayFromStart = () => goTo(() => app.root).then(play);
+export const replayFromStart = () => goTo(() => rejoinRun(app.root)).then(revealStage).then(play);
 
 export function togglePlay() {
   if (!app.isPlaying) return play();
@@ -84,8 +90,8 @@ export function togglePlay() {
 }
 
 // Shows a message until another entry is selected.
-export function giveFeedback(kind, text, { lines, apply } = {}) {
-  app.feedback = { kind, text, lines, apply };
+export function giveFeedback(kind, text, { lines, apply, label } = {}) {
+  app.feedback = { kind, text, lines, apply, label };
   notify("feedback");
 }
 
@@ -128,17 +134,16 @@ export function scheduleReachabilityCheck() {
 export const replayCrash = (cell, summary) => enqueue(async () => {
   const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
   const response = await callEngine({ op: "open", ...source, lines: cell.lines });
-  const { info, root, current } = app;
-  const ownSession = app.crashReplay?.ownSession ?? { source: app.source, info, root, current };
+  const ownSession = app.crashReplay?.ownSession ?? { ...app, feedback: null };
   app.crashReplay = { cell, ...summary, ownSession };
   startSession(source, response);
   select(app.root);
   notify("change");
+  revealStage();
   play();
 });
 
 export const leaveReplay = () => enqueue(() => {
-  Object.assign(app, app.crashReplay?.ownSession);
-  Object.assign(app, { crashReplay: null, isPlaying: false, feedback: null });
+  resumeSession(app.crashReplay?.ownSession);
   notify("change");
 });

@@ -1,18 +1,19 @@
 // The checker's result in the task panel: its table of endings, and the story of the shown run.
 
 import { goTo } from "./actions.js";
-import { el, toSentence } from "./dom.js";
-import { openPlace } from "./links.js";
-import { app, findLast, listLines, listPath } from "./state.js";
+import { el, revealStage, toSentence } from "./dom.js";
+import { visitPlace } from "./links.js";
+import { app, listLines, listPath, rejoinRun } from "./state.js";
 
 const drawTerms = (pairs) => pairs.length > 0 &&
   el("dl", {}, pairs.map(([term, text]) => text && [el("dt", {}, term), el("dd", {}, text)]));
 
 // A line of the story leads to its event, whose number is that of a line of the run.
 function drawCause({ event, time, text }, i) {
-  const findEntry = () => listPath(findLast()).findLast((each) => listLines(each).length <= event);
+  const findEntry = () => listPath(app.runEnd).findLast((each) => listLines(each).length <= event);
+  const onclick = () => goTo(() => rejoinRun(findEntry())).then(revealStage);
   return el("li", { class: findEntry() === app.current ? "current" : "" },
-    el("button", { "data-key": `cause ${i}`, onclick: () => goTo(findEntry) },
+    el("button", { "data-key": `cause ${i}`, onclick },
       el("span", { class: "when" }, time), el("span", {}, text)));
 }
 
@@ -28,7 +29,7 @@ const drawCells = (tag, cells) => cells.map((cell) => el(tag, {}, cell));
 
 // Selecting a row plays its run. One that only another column has cannot be selected.
 function drawEnding({ cells, ending }) {
-  const select = () => openPlace({ ...(app.place.cell && { cell: app.place.cell }), ending });
+  const select = () => visitPlace({ ...(app.place.cell && { cell: app.place.cell }), ending });
   const isShown = ending === app.run.ending;
   const attributes = { "data-key": `ending ${ending}`, "aria-pressed": `${isShown}` };
   const text = cells.at(-1);

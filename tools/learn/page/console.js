@@ -1,10 +1,10 @@
 // The input line of the console, with its menu of nodes, history, help and completion.
 // shows(part) is false while the level hides the passing of "time" or the nodes' "state".
 
-import { goTo, runLine, selectNode } from "./actions.js";
+import { goTo, requestHint, runLine, selectNode } from "./actions.js";
 import { byId, el, hues, setChildren } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { openLink } from "./links.js";
+import { parseLink, visitPlace } from "./links.js";
 import { logUnrecorded } from "./log.js";
 import { splitLine } from "./narration.js";
 import { app, listPath, shows } from "./state.js";
@@ -15,6 +15,7 @@ const typed = []; // the history of the input line
 let historyIndex = 0;
 
 const listNodeNames = () => app.root?.cluster.nodes.map(({ name }) => name) ?? [];
+const hasGoals = () => app.level?.goals.length > 0;
 
 export function markSelectedNode() {
   const name = hasEngine && !byId("console").hidden && byId("node").value;
@@ -61,6 +62,7 @@ function showHelp() {
     ["CLUSTER KEYSLOT KEY", "Show the slot of a key"],
     ...listControls().map(([name, args, text]) => [`${name} ${args}`, text]),
     ["undo, redo, reset", "Go back, forward, or to the start"],
+    ...(hasGoals() ? [["hint", "Suggest the next command"]] : []),
     ["Tab, Up, Down", "Complete a word; repeat a command"],
   ];
   const text = rows.map(([usage, what]) => `${usage.padEnd(24)} ${what}`).join("\n");
@@ -82,7 +84,7 @@ function listNextWords(words) {
     return byArgument[words.length - 2] ?? [];
   }
   if (keywords.length > 0) return keywords;
-  const isControl = catalog.controls.some(([name]) => name === words[0]);
+  const isControl = catalog.controls.some(([name]) => name === words[0].toLowerCase());
   if (isControl || before === "MIGRATE ") return listNodeNames();
   return shows("state") ? nodes.flatMap((node) => node.keys.map(([key]) => key)) : [];
 }
@@ -93,14 +95,16 @@ function listCompletions() { // of the last word of the input
   return [...new Set(listNextWords(words))].filter((word) => word.toUpperCase().startsWith(prefix));
 }
 
+// Tab completes only a word that has been begun, so that it can also leave the field.
 function showCompletions() {
-  const words = input.value === "" ? [] : listCompletions();
-  byId("completions").textContent = words.length > 0 ? `Tab: ${words.slice(0, 4).join(" ")}` : "";
+  const words = input.value === "" ? [] : listCompletions().slice(0, 4);
+  const key = /[\s>]$/.test(input.value) ? "" : "Tab: ";
+  byId("completions").textContent = words.length > 0 ? key + words.join(" ") : "";
 }
 
 input.oninput = showCompletions;
 input.onkeydown = (event) => {
-  if (event.key === "Tab" && !event.shiftKey && byId("completions").textContent !== "") {
+  if (event.key === "Tab" && !event.shiftKey && byId("completions").textContent.startsWith("Tab")) {
     input.value = input.value.replace(/[^\s>]*$/, () => `${listCompletions()[0]} `);
     showCompletions();
   } else if (event.key === "ArrowUp" || event.key === "ArrowDown") {
@@ -121,15 +125,17 @@ byId("prompt").onsubmit = (event) => {
   if (line === "") return;
   historyIndex = typed.push(line);
   input.value = byId("completions").textContent = "";
-  const nodeOnly = line.replace(/>$/, ""); // "B" or "B>" alone selects the node
+  const word = line.toLowerCase();
+  const node = listNodeNames().find((name) => name.toLowerCase() === word.replace(/>$/, ""));
   const moves = {
     undo: () => app.current.parent,
     redo: () => app.current.next,
     reset: () => app.root,
   };
-  if (line.toLowerCase() === "help") showHelp();
-  else if (Object.hasOwn(moves, line)) goTo(moves[line]);
-  else if (listNodeNames().includes(nodeOnly)) selectNode(nodeOnly);
-  else if (/^https?:\S*#/.test(line)) openLink(line);
+  if (word === "help") showHelp();
+  else if (word === "hint" && hasGoals()) requestHint(1);
+  else if (Object.hasOwn(moves, word)) goTo(moves[word]);
+  else if (node) selectNode(node); // "B" or "B>" alone
+  else if (/^https?:\S*#/.test(line)) visitPlace(parseLink(line));
   else runLine(line);
 };

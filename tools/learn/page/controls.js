@@ -1,12 +1,13 @@
 // The buttons and keys that move through time, and the animation of the events of an entry.
 
-import { canPassTime, finishAnimation, goTo, runLine, togglePlay } from "./actions.js";
+import { canPassTime, finishAnimation, goTo, runLine, showNextChange, togglePlay }
+  from "./actions.js";
 import { byId, el, setChildren, sleep } from "./dom.js";
 import { drawLog } from "./log.js";
 import { narrateEntry, narrateFrames } from "./narration.js";
 import { animateArrival } from "./routes.js";
 import { drawStage } from "./stage.js";
-import { app, findLast, listLeaves, listPath, select } from "./state.js";
+import { app, findLast, findNextOfRun, listLeaves, listPath } from "./state.js";
 
 let animation = 0; // the number of the latest animation; one with an older number stops
 
@@ -42,7 +43,8 @@ export function drawTimeControls() {
   const { current } = app;
   byId("undo").disabled = !current.parent;
   byId("redo").disabled = !current.next;
-  byId("next").disabled = byId("settle").disabled = !canPassTime();
+  byId("next").disabled = !canPassTime() && !findNextOfRun();
+  byId("settle").disabled = !canPassTime();
   byId("play").disabled = !app.isPlaying && !current.next && !canPassTime();
   byId("play").textContent = app.isPlaying ? "Pause" : "Play";
   byId("play").classList.toggle("playing", app.isPlaying);
@@ -64,7 +66,7 @@ const timeKeys = {
 byId("undo").onclick = timeKeys.ArrowLeft;
 byId("redo").onclick = timeKeys.ArrowRight;
 byId("play").onclick = togglePlay;
-byId("next").onclick = () => runLine("next");
+byId("next").onclick = showNextChange;
 byId("settle").onclick = () => runLine("settle");
 byId("position").oninput = ({ target: { value } }) => goTo(() => listPath(findLast())[value]);
 byId("branches").onchange = ({ target: { selectedIndex } }) =>

@@ -1,10 +1,10 @@
-// The dialogs: levels, findings, a node's menu, its messages, the editor and the export.
+// The dialogs: levels, findings, a node's menu, its messages, the guide, the editor and the export.
 
-import { runLine } from "./actions.js";
+import { giveFeedback, runLine } from "./actions.js";
 import { drawMessage, listFaults } from "./buttons.js";
-import { button, byId, el, rich, setChildren } from "./dom.js";
+import { button, byId, el, paragraphs, rich, setChildren } from "./dom.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
-import { openPlace } from "./links.js";
+import { visitPlace } from "./links.js";
 import { drawSequence } from "./sequence.js";
 import { findNode, formatRange } from "./slots.js";
 import { app, askAboutSession, enqueue, listSolved } from "./state.js";
@@ -66,6 +66,19 @@ byId("open-findings").onclick = () => openDialog("Findings", "",
 
 byId("open-sequence").onclick = () => openDialog("Sequence diagram", "drawer", drawSequence());
 
+// The page has the Markdown of one guide. Its commands, lists and tables keep their lines.
+function drawGuideBlock(text) {
+  if (text.startsWith("#")) return el("h3", {}, rich(text.replace(/^#+ /, "")));
+  return /^([|-]|\d\. )/.test(text) ? el("pre", {}, rich(text)) : paragraphs(text);
+}
+
+export function openGuide() {
+  const [, title, text] = byId("guide").textContent.match(/^# (.*)\n([^]*)/);
+  const drawPart = (part, i) => (i % 2 === 1 ? el("pre", {}, part.trim())
+    : part.replace(/\[([^\]]+)\]\([^)]+\)/g, "$1").trim().split(/\n\n+/).map(drawGuideBlock));
+  openDialog(title, "", text.split(/^ *```.*$/m).map(drawPart));
+}
+
 byId("open-editor").onclick = () => {
   const problem = el("p", { class: "error", role: "status" });
   const showError = ({ text, line }) =>
@@ -82,11 +95,18 @@ byId("open-editor").onclick = () => {
     clearTimeout(timer);
     timer = setTimeout(validate, 300);
   };
-  const open = (place) => {
+  const open = async (place) => {
     byId("dialog").close();
-    openPlace(place);
+    if (place.scenario === app.info.scenario && !("do" in place)) return; // The run goes on.
+    await visitPlace(place);
+    const offer = { apply: () => history.back(), label: "← Back to it" };
+    if (!app.feedback) giveFeedback("", "This has replaced the earlier run.", offer);
   };
-  const run = async () => (await validate()) && open({ scenario: editor.value });
+  const run = async () => { // The menu's choice holds, unless the text now names another dialect.
+    const [before, after] = [app.info.scenario, editor.value].map((x) => `${x.match(/dialect.*/)}`);
+    const choice = before === after && app.place.dialect && { dialect: app.place.dialect };
+    if (await validate()) open({ scenario: editor.value, ...choice });
+  };
   const load = async ({ target }) => {
     if (target.files.length === 0) return;
     const text = await target.files[0].text();

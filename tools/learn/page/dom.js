@@ -60,6 +60,8 @@ export const listNames = (names) =>
   new Intl.ListFormat("en-GB").format(names.map((name) => `**${name}**`));
 
 export const isAnimated = () => !matchMedia("(prefers-reduced-motion)").matches;
+// On a phone, the cluster is below the text that selects its moments.
+export const revealStage = () => byId("stage").scrollIntoView({ block: "nearest" });
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 // Storage can be disabled, and the page must work without it.

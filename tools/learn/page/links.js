@@ -8,12 +8,13 @@
 // Without `do`, `at` and `version`, they are a place. A page from `slotlab show` embeds runs of
 // the checker, `catalog.runs`, with the response of the engine (the simulator), so it can show them
 // without one. A position in such a run needs no `do`.
+// Each place gets an entry in the browser's history, so that Back restores all that it had.
 
 import { giveFeedback } from "./actions.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { migrateLink } from "./old_links.js";
-import { app, enqueue, findLast, findLevel, listLines, listPath, listSolved, notify, select,
-  startSession } from "./state.js";
+import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLines,
+  listPath, notify, resumeSession, select, startSession } from "./state.js";
 
 const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
 
@@ -38,8 +39,7 @@ function resolvePlace(requested) {
   if (level && findLevel(level) < 0) throw { text: `there is no level '${level}'` };
   if (finding || scenario || level) return requested;
   if (catalog.runs || catalog.map) return { ...embedded, ...options };
-  const unsolved = catalog.levels.find((_, i) => i > 0 && !listSolved().includes(i));
-  return { level: (unsolved ?? catalog.levels[0]).name, ...options };
+  return { level: (findUnsolvedLevel() ?? catalog.levels[0]).name, ...options };
 }
 
 // Returns what the engine needs to open a place: the text of its level or scenario.
@@ -56,9 +56,17 @@ function makeSource({ finding, scenario, level, cell, ending, dialect, defaults 
   return { name, ...stored, dialect: dialect || info.dialect };
 }
 
-// These four return a session: its `source`, the checker's `run` or null, and the `response`.
+// These five return a session: its `source`, the checker's `run` or null, and the `response`. It
+// may also have the response for a `branch` of the user, and the lines that are `unplayed`.
 async function executeLines(source, lines, run) {
-  return { source, run, response: await callEngine({ op: "open", ...source, lines }) };
+  const response = await callEngine({ op: "open", ...source, lines });
+  return { source, run, response, unplayed: lines.slice(response.entries.length - 1) };
+}
+
+async function addTypedLines(session, lines) {
+  if (lines.length === 0) return session;
+  const { response: branch, unplayed } = await executeLines(session.source, lines);
+  return { ...session, branch, unplayed };
 }
 
 // The checker has the present defaults, and may find its run in a variant of the scenario, with
@@ -69,46 +77,82 @@ async function searchRun({ defaults, ...source }) {
   return executeLines({ ...source, scenario: run.scenario }, run.lines, run);
 }
 
-// A link has the run itself. The checker only adds the causes, if it still finds that run.
+// A link has the run itself. The checker only adds its own run and the causes, if it still finds
+// them in the same scenario.
 async function reopenFinding(place, lines) {
   const found = await searchRun(makeSource({ ...place, scenario: undefined }));
-  const isSame = found.run.lines.join("\n") === lines.join("\n")
-    && found.source.scenario === place.scenario && found.response.info.defaults === place.defaults;
-  return isSame || lines.length === 0 ? found : executeLines(makeSource(place), lines, null);
+  const isSame =
+    found.source.scenario === place.scenario && found.response.info.defaults === place.defaults;
+  if (isSame || lines.length === 0) return addTypedLines(found, lines);
+  return executeLines(makeSource(place), lines, null);
 }
 
 async function fetchSession(place, typedLines, hasPosition) {
   const source = makeSource(place);
   const isOfChecker = typedLines.length === 0 || hasPosition;
   if (place.finding && isOfChecker) return reopenFinding(place, typedLines);
-  const isEmbeddedRun = !place.level && !place.finding && !place.scenario && !place.dialect;
-  if (!isEmbeddedRun) return executeLines(source, typedLines, null);
+  if (place.level || place.finding || place.scenario) return executeLines(source, typedLines, null);
   const { run, opened } = loadEmbedded(place);
-  const isContinued = hasEngine && typedLines.length > 0 && !run.is_recorded;
-  if (isContinued) return executeLines(source, typedLines, run);
-  return { source, run, response: opened };
+  if (source.dialect !== opened.info.dialect) return executeLines(source, typedLines, null);
+  const canContinue = hasEngine && !run.is_recorded;
+  return addTypedLines({ source, run, response: opened }, canContinue ? typedLines : []);
 }
 
-function showSession(place, { source, run, response }, at = null) {
-  Object.assign(app, { place, run, level: response.info.level });
+// A line of the checker, which begins with "take", means nothing to the user.
+function describeStop({ stopped, entries }, unplayed) {
+  const played = entries.length - 1;
+  return `In ${app.info.dialect}, only ${played} of the run's ${played + unplayed.length} steps ` +
+    `are possible${stopped.startsWith("take ") ? "" : `. It stops at ${stopped}`}.`;
+}
+
+function showSession(place, { source, run, response, branch, unplayed = [] }, at = null) {
+  Object.assign(app, { place, run, unplayed, level: response.info.level });
   app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
   startSession(source, response);
+  if (branch) addBranch(branch);
   const isReached = (entry) => listLines(entry).length <= at;
-  if (at && !response.stopped) select(listPath().findLast(isReached) ?? app.root);
+  if (at) select(listPath().findLast(isReached) ?? app.root);
+  if (unplayed.length > 0) {
+    app.feedback = { kind: "bad", text: describeStop(branch ?? response, unplayed) };
+  }
   notify("session");
 }
 
-export const openPlace = ({ do: typedText, at, version, ...requested }) => enqueue(async () => {
+const openPlace = ({ do: typedText, at, version, ...requested }) => enqueue(async () => {
   app.isPlaying = false;
   const place = resolvePlace(requested);
   const lines = typedText ? typedText.split("\n") : [];
   showSession(place, await fetchSession(place, lines, Boolean(at)), at);
 });
 
+export function visitPlace(place) {
+  history.pushState(null, "");
+  return openPlace(place);
+}
+
 export const findCounterexample = () => enqueue(async () => {
   app.isPlaying = false;
-  showSession(app.place, await searchRun(makeSource(app.place)));
+  const session = await searchRun(makeSource(app.place));
+  history.pushState(null, "");
+  showSession(app.place, session);
 });
+
+// Returns the parameters for the user's run, including what has been undone, and for the position.
+function describeOwnRun(current = getOwnEntry()) {
+  const last = findLast(current);
+  const lines = [...listLines(last), ...(last === app.runEnd ? app.unplayed : [])];
+  if (lines.length === 0) return {};
+  return { do: lines.join("\n"), ...(last !== current && { at: `${listLines(current).length}` }) };
+}
+
+// The checker finds a finding again, and each rule of a level needs an attack of its own.
+// Otherwise, the run is repeated as far as it is possible.
+export function visitDialect(dialect) {
+  const { finding, level } = app.place;
+  if (finding && app.run) return visitPlace({ finding, dialect });
+  if (app.level?.removable_rules.length > 0) return visitPlace({ level, dialect });
+  return visitPlace({ ...app.place, dialect, ...describeOwnRun() });
+}
 
 // Returns all that another version needs to open the shown scenario in the same way.
 function describeScenario() {
@@ -117,30 +161,42 @@ function describeScenario() {
 }
 
 const describeWholeRun = () =>
-  ({ ...describeScenario(), do: listLines(findLast()).join("\n"), at: listLines().length });
+  ({ ...describeScenario(), ...describeOwnRun(app.current), at: listLines().length });
 
 // Returns the parameters with which openPlace() restores the session as it is shown.
-export function makeLink() {
+function makeLink() {
   const { place, run } = app;
   if (app.level?.procedure) return place; // such a level has an editor, and no typed lines
-  const lines = listLines();
-  const input = lines.length > 0 ? { do: lines.join("\n") } : {};
-  const followsRun = run && lines.every((line, i) => line === run.lines[i]);
+  const input = describeOwnRun();
   if (place.level) {
     const { defaults, ...level } = place;
-    if (lines.length === 0) return level;
+    if (!input.do) return level;
     return { ...level, version: catalog.version, ...input, defaults: app.info.defaults };
   }
-  if (place.finding && followsRun) {
-    const position = { do: run.lines.join("\n"), at: lines.length };
-    return { finding: place.finding, ...describeScenario(), ...position };
-  }
-  if (place.finding && lines.length === 0) return { ...place, ...describeScenario(), at: 0 };
+  if (place.finding && (run || !input.do)) return { finding: place.finding, ...describeWholeRun() };
   if (place.finding || place.scenario) return { ...place, ...describeScenario(), ...input };
   const isOwnScenario = app.info.scenario === loadEmbedded(place).opened.info.scenario;
   if (!isOwnScenario || (run && place.dialect)) return { ...describeScenario(), ...input };
-  if (followsRun) return lines.length < run.lines.length ? { ...place, at: lines.length } : place;
-  return { ...place, ...input };
+  const { do: lines, ...position } = input;
+  return { ...place, ...(run && findLast() === app.runEnd ? position : input) };
+}
+
+const visitedSessions = new Map(); // copies of `app`, by the state of their entry in the history
+
+export function recordInHistory() {
+  const key = history.state ?? Math.random();
+  visitedSessions.set(key, { ...app });
+  history.replaceState(key, "", `#${new URLSearchParams(makeLink())}`);
+}
+
+// The user has followed a link, or has gone back or forward.
+export function followHistory({ state }) {
+  const saved = visitedSessions.get(state);
+  if (!saved) return openLink(location.href).then(() => scrollTo(0, 0));
+  return enqueue(() => {
+    resumeSession(saved);
+    notify("session");
+  });
 }
 
 // Returns the URL of "Copy link". Nobody else has this file, so a link to its embedded run leads to
@@ -155,7 +211,6 @@ export function makeSharedLink() {
 }
 
 // Uses only the fragment, so the link may come from a server on another port.
-export function openLink(url) {
-  const link = Object.fromEntries(new URLSearchParams(url.replace(/^[^#]*#?/, "")));
-  return openPlace(migrateLink(link));
-}
+export const parseLink = (url) =>
+  migrateLink(Object.fromEntries(new URLSearchParams(url.replace(/^[^#]*#?/, ""))));
+export const openLink = (url) => openPlace(parseLink(url));

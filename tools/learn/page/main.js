@@ -6,14 +6,15 @@ import { animateEntry, drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
 import { byId, el, loadStored, setChildren, store } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { makeLink, makeSharedLink, openLink, openPlace } from "./links.js";
+import { followHistory, makeSharedLink, openLink, recordInHistory, visitDialect }
+  from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
 import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
 import { drawReport } from "./plot.js";
+import { restoreProcedure } from "./procedure.js";
 import { layOutStage } from "./stage.js";
-import { app, findLevel, getOwnEntry, listLines, listSolved, saveProgress, shows,
-  subscribe } from "./state.js";
+import { app, findLevel, listSolved, saveProgress, shows, subscribe } from "./state.js";
 import { drawTask, fitTask } from "./task.js";
 
 function drawProgress() {
@@ -42,8 +43,6 @@ function drawPage({ isArriving } = {}) {
   byId("dialect").hidden = hasGoals && app.level.removable_rules.length === 0;
   drawLog(isArriving ? 0 : Infinity);
   drawTimeControls();
-  // A run of the crash map only covers the learner's session, which the link still names.
-  if (!app.crashReplay) history.replaceState(null, "", `#${new URLSearchParams(makeLink())}`);
   // The task panel is updated at once after a Redis command. After other lines, it waits for the
   // end of the animation, so that it does not reveal the outcome.
   if (!isArriving || splitLine(app.current.line).node) drawTask();
@@ -52,6 +51,7 @@ function drawPage({ isArriving } = {}) {
   drawCrashMap();
   drawCurrent();
   scheduleReachabilityCheck();
+  recordInHistory();
 }
 
 // Returns the name and label of each dialect in the menu.
@@ -67,9 +67,7 @@ function listDialects() {
 function drawNewSession() {
   setChildren(byId("dialect"), listDialects().map(([value, label]) =>
     el("option", { value, selected: value === app.info.dialect }, label)));
-  if (app.level?.procedure) {
-    byId("procedure-text").value = loadStored("procedure", app.level.procedure);
-  }
+  if (app.level?.procedure) restoreProcedure();
   document.title = `${app.run?.title ?? app.info.title} · Slotlab`;
   resetConsole();
   markSelectedCell();
@@ -86,9 +84,7 @@ subscribe("feedback", drawTask);
 subscribe("node", drawSelectedNode);
 subscribe("reply", logUnrecorded);
 
-// Replays the user's lines in another dialect, and stops at the first that is not possible there.
-byId("dialect").onchange = ({ target: { value: dialect } }) =>
-  openPlace({ ...app.place, dialect, do: listLines(getOwnEntry()).join("\n") });
+byId("dialect").onchange = ({ target }) => visitDialect(target.value);
 
 byId("copy-link").onclick = async ({ target }) => {
   const copy = async () => navigator.clipboard.writeText(makeSharedLink());
@@ -110,6 +106,6 @@ document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
 addEventListener("resize", fitTask);
 addEventListener("resize", drawReport);
-addEventListener("hashchange", () => openLink(location.href));
+addEventListener("popstate", followHistory);
 if (catalog.map) drawMap();
 openLink(location.href);

@@ -2,9 +2,9 @@
 // tools/cli/commands/report/cell_table.h. Selecting a cell opens its page of `check --open` below.
 
 import { replayFromStart } from "./actions.js";
-import { byId, capitalize, el, isAnimated, setChildren } from "./dom.js";
+import { byId, capitalize, el, setChildren } from "./dom.js";
 import { catalog } from "./engine.js";
-import { openPlace } from "./links.js";
+import { visitPlace } from "./links.js";
 import { app } from "./state.js";
 
 const END_MEANINGS = {
@@ -33,9 +33,9 @@ const drawOutcomeBar = (outcomes) => el("span", { class: "shares" },
   outcomes.map(({ end, runs }) => el("i", { "data-end": end, style: `flex-grow: ${runs}` })));
 
 async function selectCell(cell) {
-  await openPlace({ cell });
+  await visitPlace({ cell });
   byId("task-body").focus({ preventScroll: true }); // The arrow keys now move through the run.
-  byId("task").scrollIntoView({ behavior: isAnimated() ? "smooth" : "instant" });
+  byId("task").scrollIntoView();
   replayFromStart();
 }
 

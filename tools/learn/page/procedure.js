@@ -2,16 +2,42 @@
 // runs the checker searches for a failure. enqueue() runs an action after the earlier ones.
 
 import { giveFeedback, play } from "./actions.js";
-import { byId, store, toSentence } from "./dom.js";
+import { byId, loadStored, store, toSentence } from "./dom.js";
 import { callEngine } from "./engine.js";
 import { app, enqueue, getLevelText, notify, select, startSession } from "./state.js";
+
+const procedureEditor = byId("procedure-text");
+const saveProcedure = () => store("procedure", procedureEditor.value);
+
+export function restoreProcedure() {
+  procedureEditor.value = loadStored("procedure", app.level.procedure);
+  app.passedProcedure = loadStored("passed-procedure", null);
+}
+
+// The texts that a button has replaced, the latest first.
+export const listEarlierProcedures = () => [loadStored("earlier-procedures", [])].flat();
+
+function showProcedure(text, earlier) {
+  store("earlier-procedures", [...new Set(earlier)].filter((each) => each !== text));
+  procedureEditor.value = text;
+  saveProcedure();
+  app.procedureVerdict = null;
+  giveFeedback("", "Changed. **Earlier text** brings back what you had.");
+}
+
+export const replaceProcedure = (text) =>
+  showProcedure(text, [procedureEditor.value, ...listEarlierProcedures()]);
+
+export function showEarlierProcedure() { // The texts take turns, so that none is lost.
+  const [text, ...others] = listEarlierProcedures();
+  showProcedure(text, [...others, procedureEditor.value]);
+}
 
 // Checks the learner's procedure, shows the verdict, and plays the counterexample if there is one.
 export const checkProcedure = () => enqueue(async () => {
   app.isPlaying = false;
   giveFeedback("", "Searching for a counterexample…");
-  const text = byId("procedure-text").value;
-  store("procedure", text);
+  const text = procedureEditor.value;
   const result = await callEngine({ op: "procedure", level: getLevelText(), text });
   // A counterexample is a `scenario` and the `lines` of its run. Without one, reopen the level.
   const { scenario, lines } = result;
@@ -20,6 +46,7 @@ export const checkProcedure = () => enqueue(async () => {
   select(app.root); // rewinds to the initial state
   app.crashReplay = null;
   app.passedProcedure = result.status === "passed" ? text : null;
+  store("passed-procedure", app.passedProcedure);
   const reason = toSentence(result.reason || "-");
   const causes = result.causes.map((cause, i) => ` **${i + 1}.** ${cause}`).join("");
   app.procedureVerdict = {
@@ -34,18 +61,13 @@ export const checkProcedure = () => enqueue(async () => {
 export const requestProcedureHint = () => enqueue(async () => {
   app.isPlaying = false;
   giveFeedback("", "Searching…");
-  const editor = byId("procedure-text");
-  const hint = await callEngine({ op: "hint", level: getLevelText(), text: editor.value });
-  const apply = () => {
-    editor.value = hint.text;
-    app.procedureVerdict = null;
-    giveFeedback("", "Changed. Check it again.");
-  };
+  const hint = await callEngine({ op: "hint", level: getLevelText(), text: procedureEditor.value });
+  const apply = () => replaceProcedure(hint.text);
   if (hint.status === "passed") return giveFeedback("", "No failure found. Press **Check it**.");
   if (!hint.advice) return giveFeedback("", `**No hint.** ${toSentence(hint.reason || "-")}`);
-  giveFeedback("", toSentence(hint.advice), { apply });
+  giveFeedback("", toSentence(hint.advice), { apply, label: "Do it" });
 });
 
 byId("procedure-numbers").textContent = Array.from({ length: 99 }, (_, i) => i + 1).join("\n");
-byId("procedure-text").onscroll = ({ target }) =>
-  (byId("procedure-numbers").scrollTop = target.scrollTop);
+procedureEditor.onscroll = ({ target }) => (byId("procedure-numbers").scrollTop = target.scrollTop);
+procedureEditor.oninput = saveProcedure;

@@ -191,9 +191,13 @@ function drawCardBody(node, was, cluster, slots) {
 function drawCard(node, was, cluster, slots) {
   const classes = `card ${node.status} ${node.master ? "replica" : ""}`;
   const onclick = ({ target }) => target.closest("button") || talkTo(node.name);
+  const name = el("button", {
+    "data-key": `node ${node.name}`, title: `Send commands to ${node.name}`,
+    onclick: () => talkTo(node.name),
+  }, node.name);
   return el("div", { class: classes, "data-node": node.name, onclick },
     el("div", { class: "row heading" },
-      el("h2", {}, node.name), drawRole(node, was), drawEpoch(node, was), drawMenu(node, cluster)),
+      el("h2", {}, name), drawRole(node, was), drawEpoch(node, was), drawMenu(node, cluster)),
     drawCardBody(node, was, cluster, slots));
 }
 

@@ -17,12 +17,14 @@ export const app = {
   run: null, // the checker's result, if its run is shown
   root: null, // the entry of the initial state
   current: null, // the entry that is shown
+  runEnd: null, // the last entry of the run with which the session has been opened
+  unplayed: [], // the rest of its lines, if one of them is not possible
   feedback: null, // {kind, text, lines} about the current entry
   // In one level, the learner writes a procedure, a list of commands that the checker examines.
   procedureVerdict: null, // {kind, text} about its last check
   passedProcedure: null, // its text, if that check has found no failure
   // The crash map is a table of runs with faults. While one of them is shown, this describes it,
-  // and its `ownSession` keeps the learner's `source`, `info`, `root` and `current`.
+  // and its `ownSession` is a copy of `app` with the learner's session.
   crashReplay: null,
   node: "", // the node to which the console sends commands
   isPlaying: false,
@@ -45,6 +47,8 @@ export const getOwnEntry = () => (app.crashReplay?.ownSession ?? app).current;
 export const isSolved = () => Boolean(app.passedProcedure || getOwnEntry().progress?.solved);
 // The numbers of the solved levels. flat() gives an array even if the stored value is not one.
 export const listSolved = () => [loadStored("solved", [])].flat();
+export const findUnsolvedLevel = () =>
+  catalog.levels.find((_, i) => i > 0 && !listSolved().includes(i));
 
 export function saveProgress() {
   if (isSolved()) store("solved", [...new Set([...listSolved(), findLevel()])]);
@@ -69,6 +73,20 @@ export function listLeaves() { // the last entry of each branch
     pending.unshift(...entry.children);
   }
   return leaves;
+}
+
+// A run of the checker stays available, whatever branches the user adds. These return nothing
+// without one.
+const listRunEntries = () =>
+  (app.run || (app.level && app.source.scenario) ? listPath(app.runEnd) : []);
+export const findNextOfRun = () => listRunEntries().find(({ parent }) => parent === app.current);
+export function findDeparture() { // the entry at which the user has left that run
+  const entry = listRunEntries().findLast((each) => listPath().includes(each));
+  return entry === app.current || entry === app.runEnd ? null : entry;
+}
+export function rejoinRun(entry) { // returns `entry`, from which redo then follows that run
+  if (listRunEntries().length > 0) select(app.runEnd);
+  return entry;
 }
 
 export function select(entry) { // makes `entry` current, and its branch the one that redo follows
@@ -96,12 +114,9 @@ function assignColours(nodes) { // each master gets one of six, which its replic
   }
 }
 
-// Builds the entries from the engine's response to "open", and selects the last.
-export function startSession(source, response) {
-  const [start, ...results] = response.entries;
-  Object.assign(app, { source, info: response.info });
-  assignColours(start.cluster.nodes);
-  let last = (app.root = { ...start, lines: [], frames: [], children: [] });
+// Adds the entries of the engine's response to "open" as a branch, and selects the last.
+export function addBranch({ entries: [, ...results] }) {
+  let last = app.root;
   let lines = [];
   for (const result of results) {
     lines.push(result.line);
@@ -111,7 +126,18 @@ export function startSession(source, response) {
     lines = [];
   }
   select(last);
-  if (response.stopped) app.feedback = { kind: "bad", text: `Stopped at ${response.stopped}.` };
+}
+
+export function startSession(source, response) {
+  const root = { ...response.entries[0], lines: [], frames: [], children: [] };
+  resumeSession({ source, info: response.info, root });
+  addBranch(response);
+  app.runEnd = app.current;
+}
+
+export function resumeSession(saved) { // `saved` has members of `app`
+  Object.assign(app, saved, { isPlaying: false });
+  assignColours(app.root.cluster.nodes);
 }
 
 export const askAboutSession = (request) =>

@@ -5,19 +5,24 @@
 import { goTo, leaveReplay, replayFromStart, requestHint, runLine } from "./actions.js";
 import { drawCheckResult } from "./answer.js";
 import { fillConsole } from "./console.js";
+import { openGuide } from "./dialogs.js";
 import { button, byId, capitalize, el, keepFocus, paragraphs, rich, setChildren, shrinkToFit }
   from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
 import { drawFeedback } from "./feedback.js";
 import { findCounterexample } from "./links.js";
 import { returnToMap } from "./map.js";
-import { checkProcedure, requestProcedureHint } from "./procedure.js";
-import { app, findLast, findLevel, isSolved } from "./state.js";
+import { checkProcedure, listEarlierProcedures, replaceProcedure, requestProcedureHint,
+  showEarlierProcedure } from "./procedure.js";
+import { app, findLast, findLevel, findUnsolvedLevel, isSolved } from "./state.js";
 
 // Bit i of `goals` or `steps` in `app.current.progress` is set if goal or step i is done.
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const isSandbox = () => app.place.level === "sandbox";
 const LAST_LEVEL = catalog.levels.length - 1;
+const COURSE_END = `**You have finished the course.** Break a cluster in the **Sandbox**, or replay \
+the failures of real servers under **Findings**. In a terminal, \`slotlab check --help\` shows how \
+to ask about your own cluster.`;
 
 // Returns the level's steps. The first of its solution that is not done is offered on a button.
 function listSteps({ steps, solution }, progress) {
@@ -42,38 +47,64 @@ function drawStep({ text, line, number, isDone, isOffered }, i) {
       el("span", { class: "mark" }, number), el("span", {}, text, el("code", {}, line))));
 }
 
+// The button sends nothing while the step, or any other line, is under way.
+function drawStepButton({ line, number }) {
+  const isStep = (other) => other.toUpperCase() === line.toUpperCase();
+  const isPending = app.current.unanswered.some(isStep);
+  const runStep = () => document.body.dataset.busy === "0" && runLine(line);
+  const label = isPending ? `Step ${number} awaits its reply` : `Run step ${number}`;
+  const result = button("run-step", label, runStep, "primary");
+  result.disabled = isPending;
+  return result;
+}
+
+const listProcedureActions = ({ procedure, solution }) => [
+  button("hint", "Hint", requestProcedureHint, "normal"),
+  button("solution", "Solution", () => replaceProcedure(solution.join("\n"))),
+  button("restart", "Restart", () => replaceProcedure(procedure)),
+];
+
 function listLevelActions(level, offeredStep) {
   const restart = button("restart", "Restart", () => goTo(() => app.root));
+  const earlier = level.procedure && listEarlierProcedures().length > 0 &&
+    button("earlier-text", "Earlier text", showEarlierProcedure);
   if (isSolved()) {
-    const next = catalog.levels[findLevel() + 1];
+    const next = catalog.levels[findLevel() + 1] ?? findUnsolvedLevel();
     const [name, label] = next ? [next.name, "Next level →"] : ["sandbox", "Sandbox →"];
     return [el("a", { id: "next-level", class: "button primary", href: `#level=${name}` }, label),
-      level.procedure ? button("check", "Check again", checkProcedure) : restart];
+      level.procedure ? button("check", "Check again", checkProcedure) : restart, earlier];
   }
   if (level.procedure) {
-    const reveal = () => (byId("procedure-text").value = level.solution.join("\n"));
-    return [button("check", "Check it", checkProcedure, "primary"),
-      button("hint", "Hint", requestProcedureHint, "normal"),
-      button("solution", "Solution", reveal)];
+    const check = button("check", "Check it", checkProcedure, "primary");
+    return [check, listProcedureActions(level), earlier];
   }
-  const runStep = () => runLine(offeredStep.line);
   const hasHints = !isSandbox() && !app.current.progress?.mistake;
-  return [offeredStep && button("run-step", `Run step ${offeredStep.number}`, runStep, "primary"),
+  return [offeredStep && drawStepButton(offeredStep),
     hasHints && button("hint", "Hint", () => requestHint(1), "normal"),
     hasHints && button("solution", "Solution", () => requestHint(Infinity)),
     restart];
 }
 
+function drawLesson(level) {
+  const onclick = (event) => {
+    event.preventDefault();
+    openGuide();
+  };
+  const guide = el("a", { id: "open-guide", href: "#", onclick }, "After an interrupted reshard");
+  return [el("h3", {}, "What you have learned"), paragraphs(level.lesson),
+    level.links_guide && el("p", {}, "For a real cluster, follow the guide ", guide, "."),
+    !findUnsolvedLevel() && paragraphs(COURSE_END)];
+}
+
 function makeLevelPanel(level, progress) {
   const steps = listSteps(level, progress);
   const position = `Level ${findLevel()} of ${LAST_LEVEL}${isSolved() ? " · solved" : ""}`;
-  const lesson = [el("h3", {}, "What you have learned"), paragraphs(level.lesson)];
   const isRemoved = ([rule]) => app.info.dialect === `${app.info.base_dialect}-${rule}`;
   const intro = level.removable_rules.find(isRemoved)?.[1] ?? level.intro;
   return {
     kicker: isSandbox() ? "Free play" : position,
     title: level.title,
-    intro: isSolved() ? lesson : paragraphs(intro),
+    intro: isSolved() ? drawLesson(level) : paragraphs(intro),
     goals: level.goals.map((text, i) => drawGoal(text, isSolved() || hasBit(progress?.goals, i))),
     steps: steps.map(drawStep),
     actions: listLevelActions(level, steps.find((step) => step.isOffered)),
@@ -123,7 +154,10 @@ function makePanel() {
 let drawnActions = "";
 
 export function drawTask() {
-  if (!app.current) return drawFeedback(); // no session is open yet
+  if (!app.current) { // no session is open yet
+    if (app.feedback?.kind) byId("title").textContent = "This link cannot be opened";
+    return drawFeedback();
+  }
   const panel = makePanel();
   byId("task").className = app.level && !app.crashReplay && isSolved() ? "solved" : "";
   keepFocus(() => {

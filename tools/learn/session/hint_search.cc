@@ -7,7 +7,7 @@
 #include "models/node/modules.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
-#include "tools/learn/session/level.h"
+#include "tools/learn/session/referee.h"
 
 namespace slotlab::learn {
 namespace {

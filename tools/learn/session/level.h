@@ -1,5 +1,4 @@
-// The levels of `slotlab learn`: their file format, the progress of an attempt, and hints. See
-// tools/learn/levels for the files.
+// The levels of `slotlab learn` and their file format. See tools/learn/levels for the files.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/learn/session/session.h"
+#include "models/protocol/slots.h"
 
 namespace slotlab::learn {
 
@@ -15,9 +14,12 @@ namespace slotlab::learn {
 struct LevelCondition {
   std::string text = {};   // for the learner
   std::string state = {};  // a goal expression; see models/properties/goal.h
-  // The start of the line just answered, and then other parts of it. Case is ignored.
-  std::vector<std::string> sent = {};
-  std::vector<std::string> reply = {};  // each starts a line of the reply
+  // What a command has just got: "read" for the stored values of its keys, "written" for a write
+  // after which they are stored, or the code of an error, such as "ASK". The next three narrow it.
+  std::string reply = {};
+  std::string node = {};
+  std::vector<std::string> keys = {};  // each a name, a "{hash tag}" or the number of a slot
+  bool follows_asking = false;
   bool settled = false;  // requires that no node will change any more, even by a held message
   // A mistake applies only before and after the goals with these 1-based numbers; 0 is no limit.
   std::size_t before = 0, after = 0;
@@ -36,6 +38,7 @@ struct RemovableRule {
 struct Level {
   std::string name;  // in links; it never changes
   std::string title, intro, lesson;
+  bool links_guide = false;        // The lesson leads on to docs/howto/interrupted-reshard.md.
   std::string scenario;            // YAML
   std::vector<std::string> setup;  // lines that run before the learner's
   std::vector<LevelStep> steps;
@@ -49,68 +52,14 @@ struct Level {
   std::string procedure;               // if set, the learner edits this text; see check_procedure()
   std::string node;                    // the console's initial node
   std::optional<protocol::Slot> slot;  // the slot that the page shows
-  // The commands that the level teaches besides its steps, such as "SET alice *". `*` stands for
-  // one argument, and a final `...` for any number.
+  // The commands that the level teaches besides its steps, such as "SET alice <value>". A word in
+  // angle brackets stands for one argument, and a final `...` for any number.
   std::vector<std::string> commands;
   bool has_ordered_steps = false;
   bool has_ordered_goals = true;
 };
 
-// Returns a text that is equal for lines that differ only in case and spacing.
-std::string normalize_line(const std::string& line);
-
 // ERRORS: throws InputError with the position in `file`.
 Level parse_level(std::string_view text, const std::string& file);
-
-// A goal describes a state, which a command such as DEL could produce directly. So a level with
-// goals accepts only queries, its steps and Level::commands. Its scenario limits the faults.
-// ERRORS: throws InputError for any other Redis command.
-void require_taught(const Level& level, const scenario::Step& line);
-
-struct LevelProgress {
-  std::uint32_t goals = 0, steps = 0;  // bit i is set once element i has been completed
-  std::optional<std::size_t> mistake = {};
-  bool has_goal(std::size_t i) const { return (goals >> i & 1) != 0; }
-  bool has_step(std::size_t i) const { return (steps >> i & 1) != 0; }
-};
-bool is_solved(const Level& level, const LevelProgress& progress);
-
-// Judges lines by the rules of a level.
-class Referee {
- public:
-  // `level` must outlive the referee. Each steps::EventExecutor that is passed later must run
-  // `model`. ERRORS: throws InputError for an invalid goal expression.
-  Referee(const Level& level, const steps::Model& model);
-
-  // ERRORS: throws InputError with the reason if the level does not allow the line.
-  void require_allowed(const scenario::Step& line, const LevelProgress& progress) const;
-  // Call these after `executor` has executed a line; `answers` are the replies to that line.
-  // update_steps() marks only the completed steps; update() also marks goals and mistakes.
-  void update_steps(const steps::EventExecutor& executor,
-                    const std::vector<steps::TypedReply>& answers, LevelProgress& progress) const;
-  void update(const steps::EventExecutor& executor, const std::vector<steps::TypedReply>& answers,
-              LevelProgress& progress) const;
-
- private:
-  bool is_met(const LevelCondition& condition, const steps::EventExecutor& executor,
-              const std::vector<steps::TypedReply>& answers) const;
-
-  const Level& level_;
-  std::map<std::string, sim::Predicate> predicates_;  // by expression
-};
-
-struct Hint {
-  enum class Result : std::uint8_t {
-    found,
-    unreachable,  // no sequence of steps, Level::moves and message deliveries solves the level
-    unknown,      // the budget ran out
-  };
-  Result result = Result::unknown;
-  std::vector<std::string> lines = {};  // a solution from the current state
-};
-
-// Searches best-first, by goals reached and then by length, for about `max_events` events.
-Hint find_hint(const Level& level, Session session, const LevelProgress& progress,
-               std::size_t max_events);
 
 }  // namespace slotlab::learn

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "models/operator/operator.h"
 #include "models/properties/goal.h"
 #include "models/properties/names.h"
 #include "models/properties/predicates.h"
@@ -9,15 +10,19 @@
 #include "models/scenario/default_checks.h"
 #include "models/scenario/key_writes.h"
 #include "models/scenario/load.h"
+#include "models/scenario/step_syntax.h"
 #include "models/scenario/write.h"
 #include "sim/base/input_text.h"
 #include "sim/base/quantities.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
 #include "tools/check/answer/ending_text.h"
+#include "tools/check/counterexample/recovery.h"
 #include "tools/check/counterexample/trace_replay.h"
 #include "tools/check/explanation/run_summary.h"
 #include "tools/check/search/engines.h"
+#include "tools/learn/session/session.h"
+#include "tools/learn/session/slips.h"
 
 namespace slotlab::learn {
 namespace {
@@ -78,8 +83,13 @@ sim::Property make_level_invariant(const Level& level, const CheckTarget& target
       const auto loop = properties::find_redirection_loop(*roles, view);
       return loop ? format_violation(*loop) : std::string();
     });
-    forbid(properties::kCommandRefused,
-           "a node refuses a command, and the procedure stops halfway");
+    tests.emplace_back([id = target.roles->operators.front()](const sim::SystemView& view) {
+      const auto& op = static_cast<const oper::Operator&>(view.actor(id));
+      if (!op.is_refused()) return std::string();
+      const oper::PlanStep& step = op.plan().at(op.phase());  // Its label is its line number.
+      return fmt::format("{} refuses line {}{}", step.to.value, step.label.value,
+                         locate_stop(op).detail);
+    });
     for (const LevelCondition& goal : level.goals) {
       if (goal.state.empty()) continue;
       forbid(fmt::format("procedure-done and not ({})", goal.state),
@@ -149,11 +159,20 @@ scenario::Tree parse_procedure_row(const Level& level, const Session& base, std:
                                    std::uint32_t number) {
   constexpr std::string_view kUntil = " until ";
   decode_text(row, "procedure");  // A trace could not store a control character.
-  const std::size_t until = to_lower(row).find(kUntil);
-  const scenario::Step line = base.parse(row.substr(0, until));
+  const std::size_t until = (to_lower(row) + " ").find(kUntil);
+  const auto scope = scenario::make_step_scope(scenario::kInSession, base.scenario().node_names());
+  const scenario::Step line = base.parse(row.substr(0, until), "",
+                                         map_to_vector(level.commands, [](const std::string& each) {
+                                           return each.substr(0, each.find(' '));
+                                         }));
   const auto* command = std::get_if<scenario::SendAction>(&line.action);
   if (command == nullptr) throw InputError("expected a Redis command, as in 'A> PING'");
-  require_taught(level, line);
+  const std::vector<std::string_view> words = split_whitespace(row);
+  if (!contains(row, '>') && !equals_ignore_case(words.front(), command->node())) {
+    throw InputError(fmt::format("begin with the node that gets the command, as in 'B> {}'",
+                                 command->command.command_text.value));
+  }
+  require_taught(level, *command);
   if (scenario::classify_write(command->words()).may_write())  // The judge would excuse that.
     throw InputError("the procedure must move the keys without changing them");
   const Position at{number, 1};
@@ -164,7 +183,13 @@ scenario::Tree parse_procedure_row(const Level& level, const Session& base, std:
   add("step", std::to_string(number));
   add("to", command->node());
   add("send", command->command.command_text.value);
-  if (until != row.npos) add("until", row.substr(until + kUntil.size()));
+  if (until == row.npos) return step;
+  std::vector<std::string> condition;
+  for (const std::string_view word : split_whitespace(row.substr(until + kUntil.size() - 1)))
+    condition.push_back(condition.empty() ? to_lower(word)
+                                          : respell_node(scope, std::string(word)));
+  if (condition.empty()) throw InputError("'until' needs a condition, such as 'owner 749 B'");
+  add("until", join(condition, " "));
   return step;
 }
 

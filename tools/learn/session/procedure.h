@@ -1,9 +1,11 @@
-// steps::Model-checks a procedure that a learner has written. A procedure has one Redis command per
+// Model-checks a procedure that a learner has written. A procedure has one Redis command per
 // line, optionally followed by "until" and a condition of models/operator/condition.h.
 #pragma once
 
 #include <string>
 
+#include "models/scenario/scenario.h"
+#include "sim/trace/trace.h"
 #include "tools/check/context.h"
 #include "tools/learn/session/level.h"
 

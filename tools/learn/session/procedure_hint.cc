@@ -13,6 +13,13 @@ namespace {
 constexpr std::size_t kMaxProcedureRows = 100;  // lines, including comments
 constexpr std::size_t kMaxCheckedEdits = 5;     // per hint
 
+// Returns a text that is equal for lines that differ only in case and spacing.
+std::string normalize_line(const std::string& line) {
+  std::string text;
+  for (const std::string_view word : split_whitespace(line)) text += to_upper(word) + " ";
+  return text;
+}
+
 ProcedureResult try_procedure(const Level& level, const std::string& text, Effort effort) try {
   return check_procedure(level, text, effort);
 } catch (const InputError& error) {

@@ -74,10 +74,12 @@ Session::Session(Setup setup)
           setup_.text, setup_.name, setup_.defaults))),  // needs no `check` or `expect`
       executor_(steps::build_model(*scenario_, setup_.dialect, extensions_)) {}
 
-scenario::Step Session::parse(std::string_view text, const std::string& default_node) const {
+scenario::Step Session::parse(std::string_view text, const std::string& default_node,
+                              std::vector<std::string> suggested) const {
   const std::vector<std::string> nodes = scenario_->node_names();
   scenario::StepScope scope = scenario::make_step_scope(scenario::kInSession, nodes);
   scope.default_node = contains(nodes, default_node) ? default_node : nodes.front();
+  scope.suggested = std::move(suggested);
   require_plain_line(text);
   scenario::Step line = scenario::parse_step(text, scope);
   if (const auto* command = std::get_if<scenario::SendAction>(&line.action)) {

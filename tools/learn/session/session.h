@@ -26,8 +26,10 @@ class Session {
   // ERRORS: throws InputError for an invalid scenario or dialect.
   explicit Session(Setup setup);
 
+  // See scenario::StepScope for the arguments.
   // ERRORS: see scenario::parse_step(). Also rejects a slot that the scenario does not have.
-  scenario::Step parse(std::string_view text, const std::string& default_node = {}) const;
+  scenario::Step parse(std::string_view text, const std::string& default_node = {},
+                       std::vector<std::string> suggested = {}) const;
   // Each new kind of Redis command makes execute() rebuild the model and replay the session (see
   // steps::Extensions). This does so once for all commands in `lines`. It ignores invalid lines.
   void prepare(const std::vector<std::string>& lines);

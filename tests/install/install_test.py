@@ -64,11 +64,11 @@ def test_the_build_of_the_demo_installs_and_runs_the_first_example(tmp_path, bui
     for path in [*tmp_path.glob("usr/bin/*"), *tmp_path.glob("usr/**/*.a")]:
         assert re.search(rf"[ /]{re.escape(path.name)}\s", commands), path
     (tmp_path / "empty").mkdir()
-    example = re.search(r"(?s)\$ slotlab (.*?)\n(.*?)\.\.\.\n```", (ROOT / "README.md").read_text())
+    example = re.search(r"(?s)\$ slotlab (.*?)\n(.*?)```", (ROOT / "README.md").read_text())
     installed, first = (call(program, *example[1].split(), cwd=tmp_path / "empty", status=1)
                         for program in (tmp_path / "usr/bin/slotlab",
                                         build_dir / "tools/cli/first_answer"))
-    assert installed.startswith(example[2]) and first == installed
+    assert example[2] == installed == first
     assert len(installed.splitlines()) <= 35
     pages = re.findall(r"docs/\S+\.md", installed)
     assert pages and all((tmp_path / "usr/share/doc/slotlab" / page).is_file() for page in pages)

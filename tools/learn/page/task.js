@@ -20,9 +20,9 @@ import { app, findLast, findLevel, findUnsolvedLevel, isSolved } from "./state.j
 const hasBit = (bits, i) => ((bits >>> i) & 1) === 1;
 const isSandbox = () => app.place.level === "sandbox";
 const LAST_LEVEL = catalog.levels.length - 1;
-const COURSE_END = `**You have finished the course.** Break a cluster in the **Sandbox**, or replay \
-the failures of real servers under **Findings**. In a terminal, \`slotlab check --help\` shows how \
-to ask about your own cluster.`;
+const COURSE_END = "**You have finished the course.** Break a cluster in the **Sandbox**, or " +
+  "replay the failures of real servers under **Findings**. In a terminal, `slotlab check --help` " +
+  "shows how to ask about your own cluster.";
 
 // Returns the level's steps. The first of its solution that is not done is offered on a button.
 function listSteps({ steps, solution }, progress) {

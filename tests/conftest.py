@@ -30,6 +30,8 @@ def pytest_addoption(parser):
         add(option, type=pathlib.Path, default=build / default, metavar="PATH", help=description)
     add("--server", default="redis-server", help="server binary for live tests")
     add("--tool", default="redis-cli", help="redis-cli or valkey-cli binary for live tests")
+    add("--browser", default="chromium", choices=["chromium", "firefox"], help="for the page")
+    add("--wasm", action="store_true", help="test the site's page with its WebAssembly engine")
     add("--accept", action="store_true", help="update the output shown in the documentation")
     add("--exhaustive", action="store_true", help="use all faults or seeds, not a sample")
     add("--scenarios", type=int, help="sample size of the tests that generate scenarios")
@@ -73,6 +75,15 @@ def slotlab(request, timed):
     """The program under test, with the options that the file states in the mark `check_options`."""
     mark = request.node.get_closest_marker("check_options")
     return type(timed)(timed.path, mark.args) if mark else timed
+
+
+@pytest.fixture(scope="module")
+def server(slotlab):
+    """A running `slotlab learn`."""
+    from harness import serve_page
+
+    with serve_page(slotlab) as client:
+        yield client
 
 
 @pytest.fixture(scope="session")

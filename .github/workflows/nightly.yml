@@ -14,8 +14,8 @@ jobs:
       fail-fast: false
       matrix:
         shard: [seeds, slow1, slow2, slow3, slow4, slow5, realtime, servers, exhaustive, clients,
-                mpi, wasm, release, sanitize, fuzz, lint, conda, mutants, reshards, frequencies1,
-                frequencies2, frequencies3]
+                mpi, wasm, firefox, release, sanitize, fuzz, lint, conda, mutants, reshards,
+                frequencies1, frequencies2, frequencies3]
     container:
       image: mambaorg/micromamba:debian12
       # `slotlab test` and the sanitizers use system calls that the default profile denies.

@@ -1,7 +1,9 @@
 # Tests the page and the documentation site in Chromium. Those with the label `site` also need the
 # WebAssembly engine, the site and axe-core, which `./dev nightly wasm` provides.
-set(needs_site "wasm or accessibility")
-slotlab_pytest(browser_page_test FILE page_test.py LABELS browser
-  ARGS -k "not (${needs_site})")
-slotlab_pytest(site_page_test FILE page_test.py LABELS site ARGS -k "${needs_site}")
+# `./dev nightly firefox` repeats those with the label `browser`.
+foreach(name page controls)
+  set(file FILE ${name}_test.py)
+  slotlab_pytest(browser_${name}_test ${file} LABELS browser ARGS -k "not accessibility")
+  slotlab_pytest(wasm_${name}_test ${file} LABELS site ARGS --wasm)
+endforeach()
 slotlab_pytest(site_test LABELS site)

@@ -1,4 +1,4 @@
-"""Fixtures that drive headless Chromium through Selenium."""
+"""Fixtures that drive headless Chromium or Firefox through Selenium."""
 
 import os
 import shutil
@@ -6,28 +6,18 @@ import shutil
 import pytest
 from selenium import webdriver
 from selenium.common.exceptions import StaleElementReferenceException
-from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.ui import WebDriverWait
 
-from harness import HANG_SECONDS
+from harness import HANG_SECONDS, ROOT
 
 CHROMIUM_FLAGS = """--headless --disable-gpu --disable-quic --no-first-run --disable-sync
     --disable-background-networking --disable-component-update --disable-dev-shm-usage
     --hide-scrollbars""".split()
 
 
-class Browser(webdriver.Chrome):
+class Shorthands:
     """Adds shorthands to Selenium's driver. Elements are identified by CSS selectors."""
-
-    def emulate(self, width=1366, height=768, scheme="light", motion="reduce"):
-        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
-        self.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
-        features = [
-            {"name": "prefers-color-scheme", "value": scheme},
-            {"name": "prefers-reduced-motion", "value": motion},
-        ]
-        self.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": features})
 
     def open(self, url):
         """Loads Slotlab's page, even if only the fragment changes."""
@@ -72,25 +62,87 @@ class Browser(webdriver.Chrome):
         self.wait_until_idle()
 
 
+class Chromium(Shorthands, webdriver.Chrome):
+    def __init__(self):
+        binary, driver = shutil.which("chromium"), shutil.which("chromedriver")
+        assert binary and driver, "chromium or chromedriver is not on PATH; run ./dev test browser"
+        options = webdriver.ChromeOptions()
+        options.binary_location = binary
+        options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
+        for flag in CHROMIUM_FLAGS:
+            options.add_argument(flag)
+        if os.geteuid() == 0:
+            options.add_argument("--no-sandbox")  # Chromium refuses to run as root otherwise.
+        super().__init__(service=webdriver.chrome.service.Service(driver), options=options)
+
+    def emulate(self, width=1366, height=768, scheme="light", motion="reduce"):
+        metrics = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+        self.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+        features = [
+            {"name": "prefers-color-scheme", "value": scheme},
+            {"name": "prefers-reduced-motion", "value": motion},
+        ]
+        self.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": features})
+
+    def take_errors(self):
+        return self.get_log("browser")
+
+
+class Firefox(Shorthands, webdriver.Firefox):
+    """Sets the size and the preferences from the browser's own window, which needs system access."""
+
+    def __init__(self):
+        binary, driver = shutil.which("firefox-esr"), shutil.which("geckodriver")
+        assert binary and driver, "firefox-esr or geckodriver is not on PATH; run ./dev nightly"
+        options = webdriver.FirefoxOptions()
+        options.binary_location = binary
+        options.add_argument("--headless")
+        options.set_preference("widget.gtk.overlay-scrollbars.enabled", True)
+        service = webdriver.firefox.service.Service(
+            driver, service_args=["--allow-system-access"], log_path=os.devnull)
+        super().__init__(service=service, options=options)
+        self.set_window_size(1500, 1100)
+
+    def emulate(self, width=1366, height=768, scheme="light", motion="reduce"):
+        script = """const [width, height, isDark, isReduced] = arguments;
+            Services.prefs.setIntPref('layout.css.prefers-color-scheme.content-override', +!isDark);
+            Services.prefs.setIntPref('ui.prefersReducedMotion', +isReduced);
+            gBrowser.selectedBrowser.style = `width: ${width}px; height: ${height}px`;"""
+        with self.context("chrome"):
+            self.execute_script(script, width, height, scheme == "dark", motion == "reduce")
+        self.wait(lambda: self.evaluate("[innerWidth, innerHeight]") == [width, height])
+
+    def take_errors(self):
+        script = """const messages = Services.console.getMessageArray();
+            Services.console.reset();
+            return messages.filter((each) => each.category === 'content javascript'
+                && /^(http|file)/.test(each.sourceName) && !each.flags).map(String);"""
+        with self.context("chrome"):
+            return self.execute_script(script)
+
+
 @pytest.fixture(scope="session")
-def chromium():
-    binary, driver = shutil.which("chromium"), shutil.which("chromedriver")
-    assert binary and driver, "chromium and chromedriver must be on PATH; run ./dev test browser"
-    options = webdriver.ChromeOptions()
-    options.binary_location = binary
-    options.set_capability("goog:loggingPrefs", {"browser": "SEVERE"})
-    for flag in CHROMIUM_FLAGS:
-        options.add_argument(flag)
-    if os.geteuid() == 0:
-        options.add_argument("--no-sandbox")  # Chromium refuses to run as root otherwise.
-    with Browser(service=Service(driver), options=options) as session:
+def browser_session(pytestconfig):
+    with {"chromium": Chromium, "firefox": Firefox}[pytestconfig.getoption("browser")]() as session:
         session.set_script_timeout(HANG_SECONDS)
         yield session
 
 
 @pytest.fixture
-def browser(chromium):
+def browser(browser_session):
     """The browser. An uncaught exception or a failed request in a page fails the test."""
-    chromium.emulate()
-    yield chromium
-    assert chromium.get_log("browser") == []
+    browser_session.emulate()
+    yield browser_session
+    assert browser_session.take_errors() == []
+
+
+@pytest.fixture
+def page(browser, server, pytestconfig):
+    """The page of `slotlab learn` or of the site, for a learner who has stored nothing."""
+    is_wasm = pytestconfig.getoption("wasm")
+    url = (ROOT / "build/site/learn.html").as_uri() if is_wasm else server.url
+    browser.open(url)
+    if browser.evaluate("localStorage.length"):
+        browser.execute_script("localStorage.clear()")
+        browser.open(url)
+    return browser

@@ -1,4 +1,4 @@
-"""Plays the page as a learner does, on the native server and with the site's WebAssembly engine."""
+"""Plays the page as a learner does, on the native server or with the site's WebAssembly engine."""
 
 import json
 import re
@@ -14,6 +14,7 @@ pytestmark = pytest.mark.check_options("--no-frequency")
 
 LEVELS = [path.read_text() for path in sorted((ROOT / "tools/learn/levels").glob("*.yaml"))]
 AXE = ROOT / "build/browser/node_modules/axe-core/axe.min.js"
+PHONE = 390, 844
 STEP_4 = "B> CLUSTER SETSLOT 749 NODE B"
 # Lists what does not fit. On a wide screen nothing may scroll, and the cards keep their full size.
 CLIPPED = """(() => {
@@ -83,18 +84,6 @@ TERMS = {
 }
 
 
-@pytest.fixture(scope="module")
-def server(slotlab):
-    with serve_page(slotlab) as client:
-        yield client
-
-
-@pytest.fixture
-def page(browser, server):
-    browser.open(server.url)
-    return browser
-
-
 def go_to(page, **place):
     script = """addEventListener('hashchange', () => setTimeout(arguments[1]), {once: true});
                 history.replaceState(null, '', '#none');
@@ -112,8 +101,8 @@ def enter(page, *lines):
         elif line in buttons:
             page.click(buttons[line])
         else:
-            page.execute_script("document.querySelector('#input').focus()")
-            page.execute_cdp_cmd("Input.insertText", {"text": line})
+            script = "const e = document.querySelector('#input'); e.focus(); e.value = arguments[0]"
+            page.execute_script(script, line)
             page.press(Keys.ENTER)
 
 
@@ -152,15 +141,6 @@ def split_settle(server, number, lines):
     return result
 
 
-@pytest.fixture(params=("native", "wasm"))
-def each_engine(request, browser, server):
-    """The page on a wide screen with the native program, and on a phone with WebAssembly."""
-    is_native = request.param == "native"
-    browser.emulate(*((1366, 768) if is_native else (390, 844)))
-    browser.open(server.url if is_native else (ROOT / "build/site/learn.html").as_uri())
-    return browser
-
-
 def write_procedure(page):
     """Solves level 14: types the first wait, and gets the second as a hint."""
     page.click("#check")
@@ -172,12 +152,14 @@ def write_procedure(page):
     assert_run_is_readable(page, 14)
     page.click("#hint")
     assert "B1> CLUSTER NODES until owner 749 B after line 5" in page.text("#feedback")
-    page.click("#apply-hint")
+    page.click("#apply")
     page.click("#check")
 
 
-def test_every_level_is_solved_and_fits(each_engine, server):
-    browser = each_engine
+@pytest.mark.parametrize("size", [(1366, 768), PHONE], ids=str)
+def test_every_level_is_solved_and_fits(page, server, size):
+    browser = page
+    browser.emulate(*size)
     for number in range(1, 16):
         assert browser.text("#kicker") == f"Level {number} of 15"
         assert not browser.find("#crashes").is_displayed()
@@ -195,8 +177,9 @@ def test_every_level_is_solved_and_fits(each_engine, server):
         assert is_solved(browser), number
         assert_readable(browser, number)
         assert browser.find("#crashes").is_displayed() == (number in (8, 14))
+        assert ("finished the course" in browser.text("#intro")) == (number == 15)
         browser.click("#next-level")
-        browser.wait(lambda: not is_solved(browser))
+        browser.wait(lambda: not is_solved(browser) and browser.evaluate("scrollY") == 0)
     browser.open(browser.current_url)
     assert browser.text("#solved-count") == "15/15"
 
@@ -254,8 +237,7 @@ def test_level_15_explains_the_removed_rule_and_announces_the_loss(page):
     assert page.text("#slot-status") == "The key alice is lost" and is_solved(page)
 
 
-def test_a_cell_of_the_crash_map_replays_its_run(each_engine):
-    page = each_engine
+def test_a_cell_of_the_crash_map_replays_its_run(page):
     go_to(page, level=8, do=f"{STEP_4}\ncrash B\nsettle\nA> CLUSTER SETSLOT 749 NODE B")
     link = page.current_url
     page.click("#map-crashes")
@@ -314,9 +296,9 @@ def test_the_console_completes_repeats_and_shows_text_as_text(page):
     page.click("[data-node=A]")
     page.press("clu", Keys.TAB, "keys", Keys.TAB, "bob", Keys.ENTER, Keys.UP, Keys.ENTER)
     assert page.text("#log").count("(integer) 8955") == 2
-    enter(page, "SET {alice}<img/src=x> 1", "crsh B")
+    enter(page, "SET {alice}<img/src=x> 1", "STE bob 1")
     assert "{alice}<img" in page.text("[data-node=A]") and not page.find_all("img")
-    assert "did you mean 'crash'" in page.text("#log")
+    assert "did you mean 'SET'" in page.text("#log")
     page.press("clu", Keys.UP, Keys.UP, Keys.TAB)
     assert page.find("#input").get_attribute("value") == "SET {alice}<img/src=x> 1"
 

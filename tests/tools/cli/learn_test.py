@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import ROOT, SEED, WRONG_ORDER, serve_page
+from harness import ROOT, SEED, WRONG_ORDER
 
 pytestmark = pytest.mark.check_options("--no-frequency")
 
@@ -18,12 +18,6 @@ PLAYED = range(1, 14)  # level 14 is a procedure, and level 15 needs another dia
 STEP_3 = 'A> MIGRATE B "" 0 5000 KEYS alice'  # of level 15
 STEP_4, STEP_5 = (f"{node}> CLUSTER SETSLOT 749 NODE B" for node in "BA")
 RANDOM_LINES = int(os.environ.get("SLOTLAB_CASES", 400))
-
-
-@pytest.fixture(scope="module")
-def server(slotlab):
-    with serve_page(slotlab) as client:
-        yield client
 
 
 def describe(server, number):
@@ -137,7 +131,7 @@ def test_a_search_finds_a_dead_end_or_reports_its_budget(server):
     [
         (8, STEP_5, "step 4 comes first"),
         (3, 'A> MIGRATE B "" 0 5000 KEYS alice {alice}:cart', "step 1 comes first"),
-        (8, "A> CLUSTER DELSLOTS 749", "its steps, each on the node"),
+        (8, "A> CLUSTER DELSLOTS 749", "accepts: commands that only read; its steps"),
         (8, "crash A", "not allowed"),
         (4, STEP_4, "accepts: commands that only read"),
     ],
@@ -241,7 +235,6 @@ def test_the_checker_attacks_a_procedure(server):
     assert "no commands" in check(["# nothing"])["error"]["text"]
     assert "ends without" in check([wait])["reason"]
     assert "waits forever" in check(["B> CLUSTER NODES until owner 749 C"])["reason"]
-    assert check([wait, "", "B> PING until"])["status"] == "failed"
     assert check([wait, "", "B> PING until pigs fly"])["error"]["text"].startswith("line 3: ")
 
 

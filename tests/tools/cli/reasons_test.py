@@ -11,7 +11,7 @@ import re
 import pytest
 
 import catalog
-from harness import ROOT, SEED, serve_page
+from harness import ROOT, SEED
 from learn_test import LEVELS
 from renaming_test import generate_violations
 
@@ -155,12 +155,6 @@ def count_true_changes(entries):
             before = frame["cluster"]
         before = entry.get("cluster", before)
     return count
-
-
-@pytest.fixture(scope="module")
-def server(slotlab):
-    with serve_page(slotlab) as client:
-        yield client
 
 
 @pytest.mark.parametrize("number", range(1, len(LEVELS)))

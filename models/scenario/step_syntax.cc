@@ -383,22 +383,23 @@ void require_modelled_command(std::string_view text, const StepScope& scope) {
   }
 }
 
-// Returns the command with the names of its nodes as the scenario spells them. A key stays as it
-// is.
+// Returns the command with its nodes as the scenario spells them. A key stays as it is.
 std::string respell_nodes(const Tree& command, const StepScope& scope) {
+  std::string typed = command.text;
   std::vector<std::string> spellings = list_scope_nodes(scope);
-  for (const std::string& word : protocol::split_quoted(command.text).value_or(protocol::Args())) {
+  for (const std::string& word : protocol::split_quoted(typed).value_or(protocol::Args())) {
     if (respell_node(scope, word) != word) spellings.push_back(word);
   }
-  if (spellings.size() == scope.nodes.size()) return command.text;
+  if (spellings.size() == scope.nodes.size()) return typed;
   const std::string file;
-  const auto spell = [&](const oper::CommandArg& arg) {
-    return arg.is_node() ? respell_node(scope, arg.text) : arg.text;
-  };
-  const auto args = parse_command({command, {}, file, "the command"}, spellings, false).args;
-  const protocol::Args words = map_to_vector(args, spell);
-  const bool is_same = words == map_to_vector(args, &oper::CommandArg::text);
-  return is_same ? command.text : protocol::format_quoted(words);
+  std::size_t end = 0;  // of the previous argument; quotes have no escapes, so each is in the text
+  for (const oper::CommandArg& arg :
+       parse_command({command, {}, file, "the command"}, spellings, false).args) {
+    const std::size_t start = typed.find(arg.text, end);
+    if (arg.is_node()) typed.replace(start, arg.text.size(), respell_node(scope, arg.text));
+    end = start + arg.text.size();
+  }
+  return typed;
 }
 
 // `target` is "A", "A/2" for a second connection, or "A/&1" for one whose reply is read later.

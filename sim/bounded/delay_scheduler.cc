@@ -1,13 +1,9 @@
 #include "sim/bounded/delay_scheduler.h"
 
 #include <array>
-#include <bit>
 #include <cstring>
 #include <numeric>
 #include <utility>
-
-#define XXH_INLINE_ALL
-#include <xxhash.h>
 
 #include "sim/base/ranges.h"
 #include "sim/search/fingerprint.h"
@@ -19,7 +15,6 @@ namespace {
 constexpr Duration kMaxImmediateTimer = milliseconds(10);
 // The number of replies that find_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
-constexpr std::size_t kOpenTimerEntries = 2048;
 
 }  // namespace
 
@@ -43,8 +38,7 @@ DelayScheduler::DelayScheduler(SystemSpace& space, std::vector<ActorId> servers,
       servers_(std::move(servers)),
       link_order_(links_.size()),
       is_server_(space.system().actor_count()),
-      is_held_(links_.size()),
-      open_timers_(kOpenTimerEntries * (1 + is_server_.size())) {
+      is_held_(links_.size()) {
   std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
   for (const ActorId server : servers_) is_server_[index(server)] = true;
   initial_.components = space.initial().front();
@@ -110,16 +104,15 @@ bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
   return lookahead_.fingerprint != state.fingerprint;
 }
 
-// Replaces `best` if the timer can fire and has an effect. Returns whether the timer is idle: it
-// has no effect in these states of the actors, whatever the links hold.
-[[gnu::noinline]] bool DelayScheduler::consider_timer(const ScheduledState& state, ActorId server,
+// Replaces `best` if the timer can fire and has an effect.
+[[gnu::noinline]] void DelayScheduler::consider_timer(const ScheduledState& state, ActorId server,
                                                       ScheduledTimer& timer, DefaultAction& best) {
   if (timer.link != kNoLink &&
       (timer.heartbeat == kUnknown || stepper_.has_message(state, timer.link))) {
     const EnabledAction& step = stepper_.find_step(state, server, timer.code);
     if (!stepper_.has_capacity(state, step)) {
       timer.full_channel = state.components[stepper_.tables().link_component(timer.link)];
-      return false;
+      return;
     }
     if (stepper_.is_heartbeat(state, server, step)) timer.heartbeat = step.message;
   }
@@ -127,42 +120,36 @@ bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
   if (is_heartbeat) {
     const Effect effect = find_effect(state, timer.link, timer.heartbeat, 0);
     if (effect == Effect::none) timer.ignored_by = stepper_.local_id(state, timer.receiver);
-    if (effect != Effect::some) return effect == Effect::none;
+    if (effect != Effect::some) return;
   }
-  if (state.is_suspended({Suspension::Kind::timer, index(server), timer.code})) return false;
+  if (state.is_suspended({Suspension::Kind::timer, index(server), timer.code})) return;
   const Action action = make_step_action(server, timer.code);
   // A call that the peer refuses would otherwise be retried forever, ahead of all gossip.
-  if (!timer.is_call || changes_state(state, action))
-    best = {action, is_heartbeat ? timer.link : kNoLink, timer.wait_us};
-  return false;
+  if (timer.is_call && !changes_state(state, action)) return;
+  best = {action, is_heartbeat ? timer.link : kNoLink, timer.wait_us};
 }
 
-// Like consider_timer(), but first uses what that has found out in other states.
-bool DelayScheduler::scan_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
-                                DefaultAction& best) {
-  if (timer.heartbeat != kUnknown &&
-      (stepper_.local_id(state, timer.receiver) == timer.ignored_by ||
-       stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat))) {
-    return true;
+// Returns the first timer in [first, last) that is shorter than `wait_us`, apart from those that
+// consider_timer() is known to reject. It writes nothing, which keeps the loop in registers.
+ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, ActorId server,
+                                               ScheduledTimer* first, ScheduledTimer* last,
+                                               std::uint64_t wait_us) const {
+  const Id* const channels = state.components.data() + stepper_.tables().first_link;
+  for (; first != last; ++first) {
+    const ScheduledTimer& timer = *first;
+    if (timer.wait_us >= wait_us) continue;
+    if (timer.link == kNoLink) break;
+    if (channels[timer.link] != 0) {
+      if (channels[timer.link] != timer.full_channel) break;
+      continue;
+    }
+    if (timer.heartbeat == kUnknown) break;
+    if (stepper_.local_id(state, timer.receiver) != timer.ignored_by && is_held_[timer.link] == 0 &&
+        !stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat)) {
+      break;
+    }
   }
-  if (timer.wait_us >= best.wait_us) return false;
-  if (timer.link != kNoLink) {
-    const Id channel = state.components[stepper_.tables().link_component(timer.link)];
-    const bool is_held = timer.heartbeat != kUnknown && is_held_[timer.link] != 0;
-    if (channel == 0 ? is_held : channel == timer.full_channel) return false;
-  }
-  return consider_timer(state, server, timer, best);
-}
-
-// Returns a bit set for each actor. A bit stands for one timer, or for a few if there are many, and
-// is cleared once they are known to be idle. Most states differ from a recent one only in their
-// links and suspensions, so the sets are cached by the environment and the states of the actors.
-std::span<std::uint64_t> DelayScheduler::find_open_timers(const ScheduledState& state) {
-  const std::size_t actors = is_server_.size();
-  const std::uint64_t key = XXH3_64bits(state.components.data(), (1 + actors) * sizeof(Id));
-  std::uint64_t* const entry = &open_timers_[key % kOpenTimerEntries * (1 + actors)];
-  if (std::exchange(*entry, key) != key) std::fill_n(entry + 1, actors, UINT64_MAX);
-  return {entry + 1, actors};
+  return first;
 }
 
 // Returns the first link that can deliver a message, or kNoLink.
@@ -192,21 +179,13 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
     return {.action = Action::make(ActionKind::deliver, link), .wait_us = 0};
   }
   DefaultAction best;
-  const std::span<std::uint64_t> open_timers = find_open_timers(state);
   for (const ActorId server : servers_) {
-    std::uint64_t& open = open_timers[index(server)];
-    if (open == 0) continue;
     std::vector<ScheduledTimer>& timers = stepper_.find_step_list(state, server).timers;
-    const std::size_t per_bit = 1 + timers.size() / 64;
-    std::uint64_t still_open = 0;
-    for (std::uint64_t rest = open; rest != 0; rest &= rest - 1) {
-      const std::size_t first = per_bit * static_cast<std::size_t>(std::countr_zero(rest));
-      if (first >= timers.size()) break;
-      for (std::size_t i = first; i < std::min(first + per_bit, timers.size()); ++i) {
-        if (!scan_timer(state, server, timers[i], best)) still_open |= rest & -rest;
-      }
+    ScheduledTimer* const last = timers.data() + timers.size();
+    ScheduledTimer* timer = timers.data();
+    while ((timer = find_candidate(state, server, timer, last, best.wait_us)) != last) {
+      consider_timer(state, server, *timer++, best);
     }
-    open = still_open;
   }
   return best;
 }

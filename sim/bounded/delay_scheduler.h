@@ -99,14 +99,13 @@ class DelayScheduler {
   // `none` does not depend on the links or on a third actor; `none_now` may.
   enum class Effect : std::uint8_t { none, none_now, some };
   LinkId find_delivery(const ScheduledState& state) const;
-  std::span<std::uint64_t> find_open_timers(const ScheduledState& state);
-  bool scan_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
-                  DefaultAction& best);
+  ScheduledTimer* find_candidate(const ScheduledState& state, ActorId server, ScheduledTimer* first,
+                                 ScheduledTimer* last, std::uint64_t wait_us) const;
   DefaultAction find_default(const ScheduledState& state);
   void hold_links(const std::vector<Suspension>& suspended);
   bool is_flowing(const ScheduledState& state, LinkId link) const;
   Effect find_effect(const ScheduledState& state, LinkId link, Id message, int depth);
-  bool consider_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
+  void consider_timer(const ScheduledState& state, ActorId server, ScheduledTimer& timer,
                       DefaultAction& best);
   bool changes_state(const GlobalState& state, Action action);
   void add_stale_heartbeats(const ScheduledState& state, Choice choice, std::vector<Choice>& out);
@@ -116,10 +115,9 @@ class DelayScheduler {
   const std::vector<LinkSpec>& links_;
   std::vector<ActorId> servers_;  // in scheduling order
   std::vector<LinkId> link_order_;
-  std::vector<bool> is_server_;             // by actor
-  std::vector<Suspension> held_for_;        // of the last state that find_default() has scanned
-  std::vector<std::uint8_t> is_held_;       // by link: one of these suspends it
-  std::vector<std::uint64_t> open_timers_;  // direct-mapped; see find_open_timers()
+  std::vector<bool> is_server_;        // by actor
+  std::vector<Suspension> held_for_;   // of the last state that find_default() has scanned
+  std::vector<std::uint8_t> is_held_;  // by link: one of these suspends it
   bool has_free_interruptions_ = false;
   std::optional<Duration> max_suspension_;
   bool is_shuffled_ = false;

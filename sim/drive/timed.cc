@@ -106,7 +106,7 @@ class TimedDriver::Impl {
     for (std::size_t a = 0; a < world.system().actor_count(); ++a) {
       const auto id = static_cast<ActorId>(a);
       activities_.push_back({world.process(id).is_blocked(), world.is_silent(id)});
-      if (options_.quiescence_period) encodings_.push_back(encode_actor(world.actor(id)));
+      if (options_.quiescence_period) last_seen_.push_back(world.actor(id).clone());
     }
     for (LinkId id = 0; id < world.system().link_count(); ++id)
       activities_[index(world.system().spec().links[id].to)].inputs.push_back(id);
@@ -364,10 +364,10 @@ class TimedDriver::Impl {
   bool detect_changes() {
     changed_.clear();
     for (const ActorId id : touched_) {
-      encoder_.clear();
-      world_.actor(id).encode(encoder_);
-      if (encoder_.view() == encodings_[index(id)]) continue;
-      encodings_[index(id)] = encoder_.view();
+      const Actor& actor = world_.actor(id);
+      if (actor.is_unchanged_from(*last_seen_[index(id)])) continue;
+      const std::unique_ptr<Actor> before = std::exchange(last_seen_[index(id)], actor.clone());
+      if (encode_actor(actor) == encode_actor(*before)) continue;
       changed_.push_back(id);
     }
     return !changed_.empty();
@@ -393,10 +393,9 @@ class TimedDriver::Impl {
   StepTimers steps_;
   World::Event plain_event_, traced_event_;
   std::vector<ActorId> touched_, changed_;
-  Encoder encoder_;                       // scratch
-  std::vector<Activity> activities_;      // By actor.
-  std::vector<std::string> encodings_;    // The last seen of each, if quiescence ends the run.
-  std::optional<Instant> settled_since_;  // End of the timer round after the last change.
+  std::vector<Activity> activities_;               // By actor.
+  std::vector<std::unique_ptr<Actor>> last_seen_;  // A copy of each, if quiescence ends the run.
+  std::optional<Instant> settled_since_;           // End of the timer round after the last change.
 };
 
 TimedDriver::TimedDriver(World& world, const TimedOptions& options)

@@ -89,7 +89,7 @@ class Chromium(Shorthands, webdriver.Chrome):
 
 
 class Firefox(Shorthands, webdriver.Firefox):
-    """Sets the size and the preferences from the browser's own window, which needs system access."""
+    """Sets the size and the preferences from its own window, which needs system access."""
 
     def __init__(self):
         binary, driver = shutil.which("firefox-esr"), shutil.which("geckodriver")

@@ -99,7 +99,8 @@ def test_the_editor_keeps_the_dialect_and_a_way_back(page):
     for addition in "", "description: mine\n":
         assert describe_run(page) == seen
         page.click("#open-editor")
-        page.find("#editor").send_keys(addition)
+        page.find("#editor").send_keys(addition, Keys.ESCAPE)
+        page.click("#open-editor")
         page.click("#run-scenario")
         page.wait(lambda: not page.find_all("dialog[open]"))
         page.wait_until_idle()
@@ -131,6 +132,8 @@ def test_no_button_loses_a_procedure(page):
     page.click("#check")
     page.open(page.current_url)
     assert is_solved(page) and page.find("#next-level").is_displayed()
+    page.find("#procedure-text").send_keys("\nA> PING")
+    assert not is_solved(page)
 
 
 def test_back_returns_from_a_cell_to_the_map(browser, timed, tmp_path):

@@ -29,7 +29,8 @@ LOOP = "A> CLUSTER SETSLOT 749 MIGRATING B; A> SET {alice}:new 1"
         (3, "A> CLUSTER SETSLOT 749 IMPORTING A", "step 1 goes to B, not to A"),
         (3, "B> CLUSTER SETSLOT 794 IMPORTING A", "this level moves slot 749, not 794"),
         (3, "B> CLUSTER SETSLOT 749 IMPORTING C", "step 1 needs 'A' instead of 'C'"),
-        (3, "A> CLUSTER SETSLOT 749 IMPORTING B", "step 2 needs 'MIGRATING' instead of"),
+        (3, "A> CLUSTER SETSLOT 749 IMPORTING B", "step 1 goes to B"),
+        (3, "B> CLUSTER SETSLOT 749 MIGRATING A", "step 2 goes to A"),
         (3, "MIGRATE B alice", "more arguments. This level accepts: MIGRATE <node> <key> 0 <"),
         (3, "b> cluster setslot 749 node b", "that is step 4, but"),
         (4, "ASKING B", "ASKING takes no argument"),
@@ -48,6 +49,7 @@ def test_a_slip_is_named(server, number, line, message):
     [
         ("CLUSTER SETSLOT 749 IMPORTING A", "line 2: begin with the node that gets the command"),
         ("B> CLUSTER NODES until", "line 2: 'until' needs a condition"),
+        ("B> CLUSTER BUMPEPOCH x", "line 2: CLUSTER BUMPEPOCH takes no argument"),
         ("A> MIGRATE B alice", "A refuses line 2: ERR wrong number of arguments"),
         ("A> CLUSTER SETSLOT 749 IMPORTING B", "A refuses line 2: ERR I'm already the owner"),
     ],
@@ -79,6 +81,16 @@ def test_a_procedure_has_any_case(server):
 )
 def test_a_goal_is_what_has_happened(server, number, script, goals):
     assert play(server, number, script.split("; "))["progress"]["goals"] == goals
+
+
+@pytest.mark.parametrize("key", ['"{alice}\u00e9"', "'{alice}\"'", "{alice}\\", "b"])
+def test_only_the_name_of_a_node_is_respelled(server, key):
+    entry = server.call("run", level=LEVELS[0], input=f"a> MIGRATE b {key} 0 5000")
+    assert entry["line"] == f"A> MIGRATE B {key} 0 5000"
+
+
+def test_level_13_says_that_a_write_is_too_early(server):
+    assert "too early" in play(server, 13, ["A> SET alice first"])["progress"]["mistake"]
 
 
 def respell(rng, line):

@@ -26,7 +26,7 @@ setup:
   - B> SET bob Bob
 any-order: true
 goals:
-  - {text: Try to read two keys of different slots, reply: CROSSSLOT}
+  - {text: Try one command on keys of different slots, reply: CROSSSLOT}
   - {text: "Store a key with the hash tag `{alice}`", reply: written, keys: ["{alice}"]}
   - {text: Read it and `alice` with one `MGET`, reply: read, keys: [alice, "{alice}"]}
 moves:

@@ -49,6 +49,10 @@ mistakes:
   - text: The claim of B has reached another node, so the handover is complete.
     state: A.owner(749) = B or C.owner(749) = B
     before: 1
+  - text: That write comes too early, since B copies it. Write once B has crashed.
+    reply: written
+    state: not A.key(alice) = Alice
+    before: 1
 moves:
   - next
   - crash B

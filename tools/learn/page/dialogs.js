@@ -79,12 +79,14 @@ export function openGuide() {
   openDialog(title, "", text.split(/^ *```.*$/m).map(drawPart));
 }
 
+const drafts = new Map(); // the editor's text, by the scenario with which it was opened
+
 byId("open-editor").onclick = () => {
   const problem = el("p", { class: "error", role: "status" });
   const showError = ({ text, line }) =>
     (problem.textContent = line ? `Line ${line}: ${text}` : text);
   const editor = el("textarea", { id: "editor", "aria-label": "Scenario", spellcheck: "false" });
-  editor.value = app.info.scenario;
+  editor.value = drafts.get(app.info.scenario) ?? app.info.scenario;
   const validate = async () => {
     await callEngine({ op: "open", scenario: editor.value })
       .then(() => (problem.textContent = ""), showError);
@@ -92,6 +94,7 @@ byId("open-editor").onclick = () => {
   };
   let timer = 0;
   editor.oninput = () => {
+    drafts.set(app.info.scenario, editor.value);
     clearTimeout(timer);
     timer = setTimeout(validate, 300);
   };
@@ -112,7 +115,7 @@ byId("open-editor").onclick = () => {
     const text = await target.files[0].text();
     if (!text.trimStart().startsWith("slotlab-trace ")) {
       editor.value = text;
-      return validate();
+      return editor.oninput();
     }
     callEngine({ op: "trace", text }).then(
       ({ name, lines, ...place }) => open({ ...place, do: lines.join("\n") }),

@@ -7,11 +7,21 @@ import { callEngine } from "./engine.js";
 import { app, enqueue, getLevelText, notify, select, startSession } from "./state.js";
 
 const procedureEditor = byId("procedure-text");
-const saveProcedure = () => store("procedure", procedureEditor.value);
+
+// The level counts as solved while the editor has the text that has last passed the check.
+const findPassedProcedure = () =>
+  (procedureEditor.value === loadStored("passed-procedure") ? procedureEditor.value : null);
+
+function saveProcedure() {
+  store("procedure", procedureEditor.value);
+  if (app.passedProcedure === findPassedProcedure()) return;
+  Object.assign(app, { passedProcedure: findPassedProcedure(), procedureVerdict: null });
+  notify("change");
+}
 
 export function restoreProcedure() {
   procedureEditor.value = loadStored("procedure", app.level.procedure);
-  app.passedProcedure = loadStored("passed-procedure", null);
+  app.passedProcedure = findPassedProcedure();
 }
 
 // The texts that a button has replaced, the latest first.
@@ -46,7 +56,7 @@ export const checkProcedure = () => enqueue(async () => {
   select(app.root); // rewinds to the initial state
   app.crashReplay = null;
   app.passedProcedure = result.status === "passed" ? text : null;
-  store("passed-procedure", app.passedProcedure);
+  if (app.passedProcedure) store("passed-procedure", text);
   const reason = toSentence(result.reason || "-");
   const causes = result.causes.map((cause, i) => ` **${i + 1}.** ${cause}`).join("");
   app.procedureVerdict = {

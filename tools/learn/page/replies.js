@@ -8,7 +8,8 @@ export function explainReply(node, words, reply) {
   if (reply.error) return `**${node}** refuses the command: ${reply.error.message}`;
   const name = words.slice(0, /^cluster$/i.test(words[0]) ? 2 : 1).join(" ").toUpperCase();
   if (name === "MIGRATE" && !reply.is_ok) {
-    return `**${node}** has none of these keys, so nothing moves.`;
+    return `**${node}** has none of these keys, so nothing moves. Send \`MIGRATE\` to the node ` +
+      "that has them.";
   }
   if (name === "ASKING") {
     return `**${node}** will serve the next command, and only that one, if it is importing the ` +

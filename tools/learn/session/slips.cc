@@ -22,6 +22,10 @@ struct CommandForm {
   protocol::Args words = protocol::split_quoted(text).value_or(protocol::Args{text});
   std::string node = {};  // empty: any
   std::optional<std::size_t> step = {};
+
+  std::size_t count_name_words() const {
+    return words[0] == "CLUSTER" || words[0] == "CONFIG" ? 2 : 1;
+  }
 };
 
 std::vector<CommandForm> list_command_forms(const Level& level) {
@@ -48,7 +52,7 @@ struct Slip {
 std::vector<Slip> list_slips(const CommandForm& form, const scenario::SendAction& sent) {
   using enum Slip::Kind;
   const std::vector<oper::CommandArg>& args = sent.command.args;
-  const std::size_t name_length = form.words[0] == "CLUSTER" || form.words[0] == "CONFIG" ? 2 : 1;
+  const std::size_t name_length = form.count_name_words();
   std::vector<Slip> slips;
   for (std::size_t i = 0; i < std::max(form.words.size(), args.size()); ++i) {
     if (i >= form.words.size()) {
@@ -67,6 +71,19 @@ std::vector<Slip> list_slips(const CommandForm& form, const scenario::SendAction
   return slips;
 }
 
+// Another keyword, such as MIGRATING for IMPORTING, is less likely a slip than two swapped nodes.
+std::size_t measure_distance(const CommandForm& form, const scenario::SendAction& sent) {
+  constexpr std::size_t kKeyword = 3, kCommand = 10'000;
+  std::size_t distance = 0;
+  for (const Slip& slip : list_slips(form, sent)) {
+    const bool is_keyword = slip.kind == Slip::Kind::argument &&
+                            sent.command.args[slip.position].kind == oper::CommandArg::Kind::plain;
+    if (slip.kind == Slip::Kind::command) return kCommand;
+    distance += is_keyword ? kKeyword : 1;
+  }
+  return distance;
+}
+
 // The server's flag `readonly` marks only the commands that read keys.
 bool is_query_command(const oper::PlanCommand& command) {
   const std::string name = to_lower(command.args[0].text);
@@ -77,13 +94,14 @@ bool is_query_command(const oper::PlanCommand& command) {
 std::string describe_slip(const Slip& slip, const CommandForm& form,
                           const scenario::SendAction& sent) {
   using enum Slip::Kind;
-  const std::string subject = form.step ? fmt::format("step {}", *form.step + 1) : form.words[0];
+  const std::string name = form.words[0] + (form.count_name_words() > 1 ? " " + form.words[1] : "");
+  const std::string subject = form.step ? fmt::format("step {}", *form.step + 1) : name;
   if (slip.kind == node)
     return fmt::format("{} goes to {}, not to {}", subject, form.node, sent.node());
   if (slip.kind == missing_argument) return subject + " needs more arguments";
   const oper::CommandArg& typed = sent.command.args[slip.position];
-  if (slip.kind == extra_argument && form.words.size() == 1)
-    return subject + " takes no argument; send it alone, and then the next command";
+  if (slip.kind == extra_argument && form.words.size() == form.count_name_words())
+    return subject + " takes no argument; send it alone";
   if (slip.kind == extra_argument)
     return fmt::format("{} must end before {}", subject, quote_input(typed.text));
   const std::string& wanted = form.words[slip.position];
@@ -104,10 +122,8 @@ std::optional<std::size_t> find_level_step(const Level& level, const scenario::S
 void require_taught(const Level& level, const scenario::SendAction& sent) {
   if (level.goals.empty() || is_query_command(sent.command)) return;
   const std::vector<CommandForm> forms = list_command_forms(level);
-  const CommandForm& nearest = *std::ranges::min_element(forms, {}, [&](const CommandForm& form) {
-    const std::vector<Slip> slips = list_slips(form, sent);
-    return std::pair(contains(slips, Slip::Kind::command, &Slip::kind), slips.size());
-  });
+  const CommandForm& nearest = *std::ranges::min_element(
+      forms, {}, [&](const CommandForm& form) { return measure_distance(form, sent); });
   const std::vector<Slip> slips = list_slips(nearest, sent);
   if (slips.empty()) return;
   if (slips.front().kind != Slip::Kind::command) {

@@ -376,6 +376,8 @@ void require_modelled_command(std::string_view text, const StepScope& scope) {
   const std::string word(split_whitespace(text).front());
   const std::string name = to_lower(word);
   const auto* const spec = find_by(node::command_specs(), &node::CommandSpec::name, name);
+  if (!spec && contains(list_step_words(scope.place), name, &StepHelp::name))
+    throw InputError(quote_input(word) + " is no Redis command; write it without a node before it");
   if (!spec) throw InputError("unknown command " + quote_input(word) + suggest_word(name, scope));
   if (spec->has('?')) {  // a command that the model only knows by name
     throw InputError(fmt::format("the model does not have {}; its only data type is the string",

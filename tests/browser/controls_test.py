@@ -90,6 +90,18 @@ def test_a_link_has_the_whole_run_and_its_position(page, buttons):
     assert describe_run(page) == seen
 
 
+def test_each_attempt_survives_another_level_and_a_reload(page):
+    make_sandbox_run(page)
+    page.click("#restart")
+    enter(page, "A> GET alice")
+    seen = describe_run(page)
+    go_to(page, level=6)
+    go_to(page, level="sandbox")
+    page.refresh()
+    page.wait_until_idle()
+    assert describe_run(page)[:3] == seen[:3] and len(page.find_all("#branches option")) == 2
+
+
 def test_the_editor_keeps_the_dialect_and_a_way_back(page):
     make_sandbox_run(page)
     page.click("#undo")

@@ -327,7 +327,8 @@ void declare(CLI::App& command, CheckOptions& options) {
   add_count(command, "--runs", options.runs, {.min = 1, .max = timed::kMaxRuns},
             "Number of timed runs that estimate each outcome's share (default: 200, on a binary "
             "20, fewer if large), and of the runs of a binary with random timing (default: 50)");
-  command.add_flag("--no-frequency", options.skips_frequency, "Make no such estimate");
+  command.add_flag("--no-frequency", options.skips_frequency,
+                   "Do not estimate how often each outcome occurs");
   add_count(command, "--seed", options.seed, {.min = 0}, "Seed of the first run (default: 1)");
   add_count(command, "--delays", options.search.max_delays, {.max = sim::kMaxDelays},
             "Check only the runs in which a link, timer or node is held back at most K "

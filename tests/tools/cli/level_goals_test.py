@@ -33,6 +33,8 @@ LOOP = "A> CLUSTER SETSLOT 749 MIGRATING B; A> SET {alice}:new 1"
         (3, "B> CLUSTER SETSLOT 749 MIGRATING A", "step 2 goes to A"),
         (3, "MIGRATE B alice", "more arguments. This level accepts: MIGRATE <node> <key> 0 <"),
         (3, "b> cluster setslot 749 node b", "that is step 4, but"),
+        (3, "B> CLUSTER SETSLOT 749 NODE A", "step 4 needs 'B' instead of 'A'"),
+        (11, "A> crash A", "write it without a node"),
         (4, "ASKING B", "ASKING takes no argument"),
         (4, "ASKING GET alice", "ASKING takes no argument"),
         (9, "SET bob 1", "SET needs 'alice' instead of 'bob'"),
@@ -49,6 +51,7 @@ def test_a_slip_is_named(server, number, line, message):
     [
         ("CLUSTER SETSLOT 749 IMPORTING A", "line 2: begin with the node that gets the command"),
         ("B> CLUSTER NODES until", "line 2: 'until' needs a condition"),
+        ("B> CLUSTER NODES untill owner 749 B", "did you mean 'until'?"),
         ("B> CLUSTER BUMPEPOCH x", "line 2: CLUSTER BUMPEPOCH takes no argument"),
         ("A> MIGRATE B alice", "A refuses line 2: ERR wrong number of arguments"),
         ("A> CLUSTER SETSLOT 749 IMPORTING B", "A refuses line 2: ERR I'm already the owner"),
@@ -91,6 +94,11 @@ def test_only_the_name_of_a_node_is_respelled(server, key):
 
 def test_level_13_says_that_a_write_is_too_early(server):
     assert "too early" in play(server, 13, ["A> SET alice first"])["progress"]["mistake"]
+
+
+def test_level_6_has_a_hint_after_an_early_write(server):
+    lines = LOOP.split("; ")[::-1]
+    assert server.call("hint", level=LEVELS[6], lines=lines)["result"] == "found"
 
 
 def respell(rng, line):

@@ -41,6 +41,7 @@ moves:
   - A> SET {alice}:new 1
   - B> ASKING
   - B> SET {alice}:new 1
+  - A> GET {alice}:absent  # if the learner has created the other key before step 2
 solution:
   - A> CLUSTER SETSLOT 749 MIGRATING B
   - A> SET {alice}:new 1

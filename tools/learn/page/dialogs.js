@@ -66,10 +66,13 @@ byId("open-findings").onclick = () => openDialog("Findings", "",
 
 byId("open-sequence").onclick = () => openDialog("Sequence diagram", "drawer", drawSequence());
 
-// The page has the Markdown of one guide. Its commands, lists and tables keep their lines.
+// The page has the Markdown of one guide. Its commands and tables keep their lines.
 function drawGuideBlock(text) {
   if (text.startsWith("#")) return el("h3", {}, rich(text.replace(/^#+ /, "")));
-  return /^([|-]|\d\. )/.test(text) ? el("pre", {}, rich(text)) : paragraphs(text);
+  if (text.startsWith("|")) return el("pre", {}, rich(text));
+  const [lead, ...items] = text.split(/^(?:-|\d\.) /m);
+  return [lead && paragraphs(lead), items.length > 0 &&
+    el(/^\d/m.test(text) ? "ol" : "ul", {}, items.map((each) => el("li", {}, paragraphs(each))))];
 }
 
 export function openGuide() {

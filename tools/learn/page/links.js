@@ -13,8 +13,8 @@
 import { giveFeedback } from "./actions.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { migrateLink } from "./old_links.js";
-import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLines,
-  listPath, notify, resumeSession, select, startSession } from "./state.js";
+import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLeaves,
+  listLines, listPath, notify, resumeSession, select, startSession } from "./state.js";
 
 const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
 
@@ -105,11 +105,12 @@ function describeStop({ stopped, entries }, unplayed) {
     `are possible${stopped.startsWith("take ") ? "" : `. It stops at ${stopped}`}.`;
 }
 
-function showSession(place, { source, run, response, branch, unplayed = [] }, at = null) {
+// `attempts` are the responses for further branches.
+function showSession(place, { source, run, response, branch, unplayed = [] }, at, attempts = []) {
   Object.assign(app, { place, run, unplayed, level: response.info.level });
   app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
   startSession(source, response);
-  if (branch) addBranch(branch);
+  [...attempts, branch ?? response].forEach(addBranch);
   const isReached = (entry) => listLines(entry).length <= at;
   if (at) select(listPath().findLast(isReached) ?? app.root);
   if (unplayed.length > 0) {
@@ -118,11 +119,14 @@ function showSession(place, { source, run, response, branch, unplayed = [] }, at
   notify("session");
 }
 
-const openPlace = ({ do: typedText, at, version, ...requested }) => enqueue(async () => {
+const openPlace = (link, attempts = []) => enqueue(async () => {
+  const { do: typedText, at, version, ...requested } = link;
   app.isPlaying = false;
   const place = resolvePlace(requested);
   const lines = typedText ? typedText.split("\n") : [];
-  showSession(place, await fetchSession(place, lines, Boolean(at)), at);
+  const session = await fetchSession(place, lines, Boolean(at));
+  const open = async (each) => (await executeLines(session.source, each)).response;
+  showSession(place, session, at, await Promise.all(attempts.map(open)));
 });
 
 export function visitPlace(place) {
@@ -181,22 +185,31 @@ function makeLink() {
   return { ...place, ...(run && findLast() === app.runEnd ? position : input) };
 }
 
-const visitedSessions = new Map(); // copies of `app`, by the state of their entry in the history
+// Copies of `app`, by the key of their entry in the history, and by the plain link to their level.
+const visitedSessions = new Map();
 
+// The entry also has the lines of the user's other attempts, which so survive a reload.
 export function recordInHistory() {
-  const key = history.state ?? Math.random();
+  const key = history.state?.key ?? Math.random();
   visitedSessions.set(key, { ...app });
-  history.replaceState(key, "", `#${new URLSearchParams(makeLink())}`);
+  if (app.level) visitedSessions.set(`#level=${app.place.level}`, { ...app });
+  const { root, current } = app.crashReplay?.ownSession ?? app;
+  const attempts = listLeaves(root).filter((leaf) => leaf !== findLast(current)).map(listLines);
+  history.replaceState({ key, attempts: app.level?.procedure ? [] : attempts }, "",
+    `#${new URLSearchParams(makeLink())}`);
 }
 
-// The user has followed a link, or has gone back or forward.
-export function followHistory({ state }) {
-  const saved = visitedSessions.get(state);
-  if (!saved) return openLink(location.href).then(() => scrollTo(0, 0));
-  return enqueue(() => {
+// Opens the present entry of the history: the page is new, or the user has followed a link, or has
+// gone back or forward.
+export async function openHistoryEntry() {
+  const { state } = history;
+  const saved = visitedSessions.get(state?.key ?? location.hash);
+  const resume = () => {
     resumeSession(saved);
     notify("session");
-  });
+  };
+  await (saved ? enqueue(resume) : openPlace(parseLink(location.href), state?.attempts));
+  if (!state) scrollTo(0, 0);
 }
 
 // Returns the URL of "Copy link". Nobody else has this file, so a link to its embedded run leads to
@@ -213,4 +226,3 @@ export function makeSharedLink() {
 // Uses only the fragment, so the link may come from a server on another port.
 export const parseLink = (url) =>
   migrateLink(Object.fromEntries(new URLSearchParams(url.replace(/^[^#]*#?/, ""))));
-export const openLink = (url) => openPlace(parseLink(url));

@@ -6,8 +6,7 @@ import { animateEntry, drawCurrent, drawTimeControls } from "./controls.js";
 import { drawCrashMap } from "./crashes.js";
 import { byId, el, loadStored, setChildren, store } from "./dom.js";
 import { catalog, hasEngine } from "./engine.js";
-import { followHistory, makeSharedLink, openLink, recordInHistory, visitDialect }
-  from "./links.js";
+import { makeSharedLink, openHistoryEntry, recordInHistory, visitDialect } from "./links.js";
 import { drawLog, logUnrecorded } from "./log.js";
 import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
@@ -106,6 +105,6 @@ document.body.classList.toggle("replay-only", !hasEngine);
 new ResizeObserver(layOutStage).observe(byId("cluster"), { box: "border-box" });
 addEventListener("resize", fitTask);
 addEventListener("resize", drawReport);
-addEventListener("popstate", followHistory);
+addEventListener("popstate", openHistoryEntry);
 if (catalog.map) drawMap();
-openLink(location.href);
+openHistoryEntry();

@@ -64,9 +64,9 @@ export function findLast(entry = app.current) {
   while (entry.next) entry = entry.next;
   return entry;
 }
-export function listLeaves() { // the last entry of each branch
+export function listLeaves(root = app.root) { // the last entry of each branch
   const leaves = [];
-  const pending = [app.root];
+  const pending = [root];
   while (pending.length > 0) {
     const entry = pending.shift();
     if (entry.children.length === 0) leaves.push(entry);

@@ -172,6 +172,11 @@ scenario::Tree parse_procedure_row(const Level& level, const Session& base, std:
     throw InputError(fmt::format("begin with the node that gets the command, as in 'B> {}'",
                                  command->command.command_text.value));
   }
+  for (const oper::CommandArg& arg : command->command.args) {
+    const std::string hint = arg.text.size() > 3 ? did_you_mean(arg.text, {"until"}) : "";
+    if (!hint.empty() && arg.kind == oper::CommandArg::Kind::plain)
+      throw InputError("unexpected " + quote_input(arg.text) + hint);
+  }
   require_taught(level, *command);
   if (scenario::classify_write(command->words()).may_write())  // The judge would excuse that.
     throw InputError("the procedure must move the keys without changing them");

@@ -172,7 +172,7 @@ scenario::Tree parse_procedure_row(const Level& level, const Session& base, std:
     throw InputError(fmt::format("begin with the node that gets the command, as in 'B> {}'",
                                  command->command.command_text.value));
   }
-  for (const oper::CommandArg& arg : command->command.args) {
+  for (const oper::CommandArg& arg : command->command.args | std::views::drop(2)) {
     const std::string hint = arg.text.size() > 3 ? did_you_mean(arg.text, {"until"}) : "";
     if (!hint.empty() && arg.kind == oper::CommandArg::Kind::plain)
       throw InputError("unexpected " + quote_input(arg.text) + hint);

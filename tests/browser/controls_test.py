@@ -96,6 +96,7 @@ def test_each_attempt_survives_another_level_and_a_reload(page):
     enter(page, "A> GET alice")
     seen = describe_run(page)
     go_to(page, level=6)
+    page.refresh()
     go_to(page, level="sandbox")
     page.refresh()
     page.wait_until_idle()
@@ -145,7 +146,19 @@ def test_no_button_loses_a_procedure(page):
     page.open(page.current_url)
     assert is_solved(page) and page.find("#next-level").is_displayed()
     page.find("#procedure-text").send_keys("\nA> PING")
-    assert not is_solved(page)
+    assert not is_solved(page) and "NO FAILURE" not in page.text("#feedback")
+
+
+def test_a_verdict_names_only_the_text_that_was_checked(page):
+    go_to(page, level=14)
+    page.click("#solution")
+    page.click("#check")
+    assert "NO FAILURE" in page.text("#feedback")
+    page.find("#procedure-text").send_keys("\nA> CLUSTER SETSLOT 749 MIGRATING C")
+    assert page.text("#feedback") == ""
+    page.click("#check")
+    page.find("#procedure-text").send_keys("\n# mine")
+    assert page.text("#feedback").startswith("For an earlier text: FAIL")
 
 
 def test_back_returns_from_a_cell_to_the_map(browser, timed, tmp_path):
@@ -163,6 +176,7 @@ def test_back_returns_from_a_cell_to_the_map(browser, timed, tmp_path):
 def test_the_last_level_starts_afresh_for_each_rule(page, rule):
     go_to(page, level=15)
     page.click("#run-step")
+    assert page.text("#run-step") == "Step 3 awaits its reply"
     enter(page, "crash B", "settle")
     assert "The attack has failed" in page.text("#feedback")
     choose_dialect(page, f"handover-{rule}")

@@ -250,6 +250,11 @@ def test_a_cell_of_the_crash_map_replays_its_run(page):
     page.click("#skip")
     assert page.text("#title") == "B crashes before step 5"
     assert page.text("#slot-status").startswith("Slot 749 has no owner")
+    enter(page, "A> PING")
+    page.click("#leave-replay")
+    page.click(cell)
+    page.click("#skip")
+    assert "A> PING" in page.text("#log")
     page.click("#leave-replay")
     assert is_solved(page) and page.current_url == link
 

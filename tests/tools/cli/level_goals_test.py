@@ -34,6 +34,8 @@ LOOP = "A> CLUSTER SETSLOT 749 MIGRATING B; A> SET {alice}:new 1"
         (3, "MIGRATE B alice", "more arguments. This level accepts: MIGRATE <node> <key> 0 <"),
         (3, "b> cluster setslot 749 node b", "that is step 4, but"),
         (3, "B> CLUSTER SETSLOT 749 NODE A", "step 4 needs 'B' instead of 'A'"),
+        (3, 'MIGRATE B "" 0 5000 alice {alice}:cart', "step 3 needs more arguments"),
+        (3, "MIGRATE B 0 5000 KEYS alice", "needs more arguments"),
         (11, "A> crash A", "write it without a node"),
         (4, "ASKING B", "ASKING takes no argument"),
         (4, "ASKING GET alice", "ASKING takes no argument"),
@@ -99,6 +101,12 @@ def test_level_13_says_that_a_write_is_too_early(server):
 def test_level_6_has_a_hint_after_an_early_write(server):
     lines = LOOP.split("; ")[::-1]
     assert server.call("hint", level=LEVELS[6], lines=lines)["result"] == "found"
+
+
+def test_a_story_calls_an_operator_so(slotlab):
+    story = " ".join(slotlab.output("check", "findings/moves-both-ways", "--no-frequency").split())
+    assert "Step 'forward 1' of the operator 'there'" in story
+    assert "The operator 'there' stops" in story
 
 
 def respell(rng, line):

@@ -286,7 +286,8 @@ class StoryTeller {
     if (stop == nullptr) return add_skipped(end);
     if (stop->empty()) return;  // A fault has stopped it, or the run ends before it does.
     add(end, LineKind::step,
-        fmt::format("{} stops {}", scenario_.operators.size() > 1 ? sender : "the procedure",
+        fmt::format("the {} stops {}",
+                    scenario_.operators.size() > 1 ? "operator '" + sender + "'" : "procedure",
                     last && !last->error.empty() ? stop->place : stop->text()));
   }
 

@@ -133,11 +133,13 @@ export function scheduleReachabilityCheck() {
 // and `ownSession` keeps the learner's session for leaveReplay().
 export const replayCrash = (cell, summary) => enqueue(async () => {
   const source = { name: "crash map", scenario: cell.scenario, dialect: app.place.dialect };
-  const response = await callEngine({ op: "open", ...source, lines: cell.lines });
   const ownSession = app.crashReplay?.ownSession ?? { ...app, feedback: null };
-  app.crashReplay = { cell, ...summary, ownSession };
-  startSession(source, response);
-  select(app.root);
+  if (!cell.session) { // It keeps what the learner types there.
+    startSession(source, await callEngine({ op: "open", ...source, lines: cell.lines }));
+    cell.session = { source, info: app.info, root: app.root, runEnd: app.runEnd };
+  }
+  resumeSession({ ...cell.session, crashReplay: { cell, ...summary, ownSession } });
+  select(rejoinRun(app.root));
   notify("change");
   revealStage();
   play();

@@ -5,6 +5,7 @@
 import { goTo, runLine } from "./actions.js";
 import { fillConsole } from "./console.js";
 import { button, byId, el, rich, setChildren } from "./dom.js";
+import { findProcedureVerdict } from "./procedure.js";
 import { app, findDeparture, listPath, rejoinRun } from "./state.js";
 
 function chooseFeedback() {
@@ -16,7 +17,7 @@ function chooseFeedback() {
     return { text: "You have left the run that is described above.", apply, label: "Back to it" };
   }
   // The verdict of the last check stays while the learner steps through its counterexample.
-  return app.procedureVerdict && !app.crashReplay ? app.procedureVerdict : {};
+  return findProcedureVerdict() ?? {};
 }
 
 let drawnFeedback = null; // as JSON

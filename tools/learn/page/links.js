@@ -11,6 +11,7 @@
 // Each place gets an entry in the browser's history, so that Back restores all that it had.
 
 import { giveFeedback } from "./actions.js";
+import { loadStored, store } from "./dom.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { migrateLink } from "./old_links.js";
 import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLeaves,
@@ -108,7 +109,7 @@ function describeStop({ stopped, entries }, unplayed) {
 // `attempts` are the responses for further branches.
 function showSession(place, { source, run, response, branch, unplayed = [] }, at, attempts = []) {
   Object.assign(app, { place, run, unplayed, level: response.info.level });
-  app.procedureVerdict = app.passedProcedure = app.crashReplay = null; // of the previous level
+  app.procedureVerdict = app.crashReplay = null; // of the previous level
   startSession(source, response);
   [...attempts, branch ?? response].forEach(addBranch);
   const isReached = (entry) => listLines(entry).length <= at;
@@ -119,7 +120,15 @@ function showSession(place, { source, run, response, branch, unplayed = [] }, at
   notify("session");
 }
 
-const openPlace = (link, attempts = []) => enqueue(async () => {
+// A level that is opened without further parameters goes on where the user has left it.
+function resolveLink(link, attempts) {
+  const { level, ...others } = resolvePlace(link);
+  const saved = level && Object.keys(others).length === 0 && loadStored(`run-${level}`, null);
+  return saved || { link, attempts };
+}
+
+const openPlace = (requestedLink, requestedAttempts = []) => enqueue(async () => {
+  const { link, attempts } = resolveLink(requestedLink, requestedAttempts);
   const { do: typedText, at, version, ...requested } = link;
   app.isPlaying = false;
   const place = resolvePlace(requested);
@@ -185,25 +194,25 @@ function makeLink() {
   return { ...place, ...(run && findLast() === app.runEnd ? position : input) };
 }
 
-// Copies of `app`, by the key of their entry in the history, and by the plain link to their level.
-const visitedSessions = new Map();
+const visitedSessions = new Map(); // copies of `app`, by the key of their entry in the history
 
 // The entry also has the lines of the user's other attempts, which so survive a reload.
 export function recordInHistory() {
   const key = history.state?.key ?? Math.random();
   visitedSessions.set(key, { ...app });
-  if (app.level) visitedSessions.set(`#level=${app.place.level}`, { ...app });
   const { root, current } = app.crashReplay?.ownSession ?? app;
-  const attempts = listLeaves(root).filter((leaf) => leaf !== findLast(current)).map(listLines);
-  history.replaceState({ key, attempts: app.level?.procedure ? [] : attempts }, "",
-    `#${new URLSearchParams(makeLink())}`);
+  const others = listLeaves(root).filter((leaf) => leaf !== findLast(current));
+  const attempts = app.level?.procedure ? [] : others.map(listLines);
+  const link = makeLink();
+  if (app.level) store(`run-${link.level}`, { link, attempts });
+  history.replaceState({ key, attempts }, "", `#${new URLSearchParams(link)}`);
 }
 
 // Opens the present entry of the history: the page is new, or the user has followed a link, or has
 // gone back or forward.
 export async function openHistoryEntry() {
   const { state } = history;
-  const saved = visitedSessions.get(state?.key ?? location.hash);
+  const saved = visitedSessions.get(state?.key);
   const resume = () => {
     resumeSession(saved);
     notify("session");

@@ -11,7 +11,7 @@ import { drawLog, logUnrecorded } from "./log.js";
 import { drawMap, markSelectedCell } from "./map.js";
 import { splitLine } from "./narration.js";
 import { drawReport } from "./plot.js";
-import { restoreProcedure } from "./procedure.js";
+import { findPassedProcedure, restoreProcedure } from "./procedure.js";
 import { layOutStage } from "./stage.js";
 import { app, findLevel, listSolved, saveProgress, shows, subscribe } from "./state.js";
 import { drawTask, fitTask } from "./task.js";
@@ -28,6 +28,7 @@ function drawProgress() {
 // events of that line are about to be animated; another call without it follows the animation.
 function drawPage({ isArriving } = {}) {
   if (!app.current) return drawTask();
+  app.passedProcedure = app.level?.procedure ? findPassedProcedure() : null;
   if (app.level) saveProgress();
   const classes = document.body.classList;
   classes.toggle("replay-only", !hasEngine || Boolean(app.run?.is_recorded));

@@ -8,20 +8,25 @@ import { app, enqueue, getLevelText, notify, select, startSession } from "./stat
 
 const procedureEditor = byId("procedure-text");
 
+let lastPassed = loadStored("passed-procedure", null);
+
 // The level counts as solved while the editor has the text that has last passed the check.
-const findPassedProcedure = () =>
-  (procedureEditor.value === loadStored("passed-procedure") ? procedureEditor.value : null);
+export const findPassedProcedure = () => (procedureEditor.value === lastPassed ? lastPassed : null);
+
+// A failure stays while the learner repairs it, but an all-clear is only for its own text.
+export function findProcedureVerdict() {
+  const verdict = app.crashReplay ? null : app.procedureVerdict;
+  if (!verdict || app.checkedProcedure === procedureEditor.value) return verdict;
+  return verdict.kind ? { ...verdict, text: `For an earlier text: ${verdict.text}` } : null;
+}
 
 function saveProcedure() {
   store("procedure", procedureEditor.value);
-  if (app.passedProcedure === findPassedProcedure()) return;
-  Object.assign(app, { passedProcedure: findPassedProcedure(), procedureVerdict: null });
-  notify("change");
+  notify(app.passedProcedure === findPassedProcedure() ? "feedback" : "change");
 }
 
 export function restoreProcedure() {
   procedureEditor.value = loadStored("procedure", app.level.procedure);
-  app.passedProcedure = findPassedProcedure();
 }
 
 // The texts that a button has replaced, the latest first.
@@ -31,7 +36,6 @@ function showProcedure(text, earlier) {
   store("earlier-procedures", [...new Set(earlier)].filter((each) => each !== text));
   procedureEditor.value = text;
   saveProcedure();
-  app.procedureVerdict = null;
   giveFeedback("", "Changed. **Earlier text** brings back what you had.");
 }
 
@@ -55,8 +59,8 @@ export const checkProcedure = () => enqueue(async () => {
   startSession(source, await callEngine({ op: "open", ...source, lines }));
   select(app.root); // rewinds to the initial state
   app.crashReplay = null;
-  app.passedProcedure = result.status === "passed" ? text : null;
-  if (app.passedProcedure) store("passed-procedure", text);
+  app.checkedProcedure = text;
+  if (result.status === "passed") store("passed-procedure", (lastPassed = text));
   const reason = toSentence(result.reason || "-");
   const causes = result.causes.map((cause, i) => ` **${i + 1}.** ${cause}`).join("");
   app.procedureVerdict = {

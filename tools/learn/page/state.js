@@ -22,7 +22,8 @@ export const app = {
   feedback: null, // {kind, text, lines} about the current entry
   // In one level, the learner writes a procedure, a list of commands that the checker examines.
   procedureVerdict: null, // {kind, text} about its last check
-  passedProcedure: null, // its text, if that check has found no failure
+  checkedProcedure: null, // the text of that check
+  passedProcedure: null, // the editor's text, if a check has found no failure in it
   // The crash map is a table of runs with faults. While one of them is shown, this describes it,
   // and its `ownSession` is a copy of `app` with the learner's session.
   crashReplay: null,

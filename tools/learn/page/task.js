@@ -28,11 +28,13 @@ const COURSE_END = "**You have finished the course.** Break a cluster in the **S
 function listSteps({ steps, solution }, progress) {
   const lines = steps.map(([, line]) => line);
   const isDone = (i) => hasBit(progress?.steps, i);
-  const isPending = (line) => lines.includes(line) && !isDone(lines.indexOf(line));
-  const next = lines.indexOf((solution.length > 0 ? solution : lines).find(isPending));
+  const isOpen = (line) => lines.includes(line) && !isDone(lines.indexOf(line));
+  const next = lines.indexOf((solution.length > 0 ? solution : lines).find(isOpen));
   const canContinue = !isSolved() && !progress?.mistake;
-  return steps.map(([text, line], i) =>
-    ({ text, line, number: i + 1, isDone: isDone(i), isOffered: canContinue && i === next }));
+  const unanswered = app.current.unanswered.map((line) => line.toUpperCase());
+  return steps.map(([text, line], i) => ({ text, line, number: i + 1, isDone: isDone(i),
+    isOffered: canContinue && i === next,
+    isPending: canContinue && unanswered.includes(line.toUpperCase()) }));
 }
 
 const drawGoal = (text, isDone) => el("li", { class: isDone ? "done" : "" },
@@ -48,9 +50,7 @@ function drawStep({ text, line, number, isDone, isOffered }, i) {
 }
 
 // The button sends nothing while the step, or any other line, is under way.
-function drawStepButton({ line, number }) {
-  const isStep = (other) => other.toUpperCase() === line.toUpperCase();
-  const isPending = app.current.unanswered.some(isStep);
+function drawStepButton({ line, number, isPending }) {
   const runStep = () => document.body.dataset.busy === "0" && runLine(line);
   const label = isPending ? `Step ${number} awaits its reply` : `Run step ${number}`;
   const result = button("run-step", label, runStep, "primary");
@@ -107,7 +107,8 @@ function makeLevelPanel(level, progress) {
     intro: isSolved() ? drawLesson(level) : paragraphs(intro),
     goals: level.goals.map((text, i) => drawGoal(text, isSolved() || hasBit(progress?.goals, i))),
     steps: steps.map(drawStep),
-    actions: listLevelActions(level, steps.find((step) => step.isOffered)),
+    actions: listLevelActions(level,
+      steps.find((step) => step.isPending) ?? steps.find((step) => step.isOffered)),
   };
 }
 

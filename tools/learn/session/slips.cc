@@ -71,6 +71,18 @@ std::vector<Slip> list_slips(const CommandForm& form, const scenario::SendAction
   return slips;
 }
 
+// Whether one more word, at any place after the name, would make the command fit the form.
+bool lacks_one_argument(const CommandForm& form, const scenario::SendAction& sent) {
+  const std::size_t end = std::min(form.words.size(), sent.command.args.size());
+  for (std::size_t i = form.count_name_words(); i < end; ++i) {
+    scenario::SendAction longer = sent;
+    std::vector<oper::CommandArg>& args = longer.command.args;
+    args.emplace(args.begin() + static_cast<std::ptrdiff_t>(i), form.words[i]);
+    if (list_slips(form, longer).empty()) return true;
+  }
+  return false;
+}
+
 // Another keyword, such as MIGRATING for IMPORTING, is less likely a slip than two swapped nodes.
 std::size_t measure_distance(const CommandForm& form, const scenario::SendAction& sent) {
   constexpr std::size_t kKeyword = 3, kCommand = 10'000;
@@ -126,10 +138,13 @@ void require_taught(const Level& level, const scenario::SendAction& sent) {
       forms, {}, [&](const CommandForm& form) { return measure_distance(form, sent); });
   const std::vector<Slip> slips = list_slips(nearest, sent);
   if (slips.empty()) return;
-  if (slips.front().kind != Slip::Kind::command) {
-    throw InputError(fmt::format("{}. This level accepts: {}",
-                                 describe_slip(slips.front(), nearest, sent), nearest.text));
+  const auto reject = [&](const Slip& slip, const CommandForm& form) {
+    throw InputError(describe_slip(slip, form, sent) + ". This level accepts: " + form.text);
+  };
+  for (const CommandForm& form : forms) {
+    if (lacks_one_argument(form, sent)) reject({Slip::Kind::missing_argument}, form);
   }
+  if (slips.front().kind != Slip::Kind::command) reject(slips.front(), nearest);
   std::vector<std::string> accepted = {"commands that only read"};
   if (!level.steps.empty()) accepted.emplace_back("its steps");
   append_range(accepted, level.commands);

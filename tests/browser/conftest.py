@@ -115,7 +115,7 @@ class Firefox(Shorthands, webdriver.Firefox):
     def take_errors(self):
         script = """const messages = Services.console.getMessageArray();
             Services.console.reset();
-            return messages.filter((each) => each.category === 'content javascript'
+            return messages.filter((each) => each instanceof Ci.nsIScriptError
                 && /^(http|file)/.test(each.sourceName) && !each.flags).map(String);"""
         with self.context("chrome"):
             return self.execute_script(script)

@@ -38,6 +38,13 @@ def make_sandbox_run(page):
     enter(page, "B> GET alice", "settle")
 
 
+def test_the_fixture_notices_an_uncaught_error(page):
+    page.execute_script("""const script = document.createElement('script');
+        script.textContent = 'undefinedFunction()';
+        document.body.append(script);""")
+    assert "undefinedFunction" in str(page.wait(page.take_errors))
+
+
 def test_a_finding_keeps_its_run_and_causes(page):
     go_to(page, finding="fix-deletes-keys")
     end = describe_run(page)

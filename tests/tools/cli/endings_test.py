@@ -226,6 +226,12 @@ def test_story_tells_the_warning_of_the_manual(slotlab):
     slotlab.expect_error("data-loss", "check", "--ending", "2")
 
 
+def test_story_says_that_a_name_is_that_of_an_operator(slotlab):
+    story = " ".join(slotlab.output("check", "findings/moves-both-ways", "--no-frequency").split())
+    assert "Step 'forward 1' of the operator 'there'" in story
+    assert "The operator 'there' stops" in story
+
+
 def test_story_names_the_nodes_that_crash_together(slotlab):
     story = split_report(slotlab.output("check", "--crash", "B+B1", "--no-frequency"))["Story"]
     assert "B and B1 crash permanently" in story

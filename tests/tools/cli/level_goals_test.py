@@ -9,7 +9,7 @@ import pytest
 from harness import SEED
 from learn_test import LEVELS, PLAYED, describe, list_claims, play
 
-ATTEMPTS = int(os.environ.get("SLOTLAB_CASES", 6))  # of each kind, in each level
+ATTEMPTS = int(os.environ.get("SLOTLAB_CASES", 60))  # of each kind, in each level
 STEP_1 = "B> CLUSTER SETSLOT 749 IMPORTING A"
 LOOP = "A> CLUSTER SETSLOT 749 MIGRATING B; A> SET {alice}:new 1"
 
@@ -101,12 +101,6 @@ def test_level_13_says_that_a_write_is_too_early(server):
 def test_level_6_has_a_hint_after_an_early_write(server):
     lines = LOOP.split("; ")[::-1]
     assert server.call("hint", level=LEVELS[6], lines=lines)["result"] == "found"
-
-
-def test_a_story_calls_an_operator_so(slotlab):
-    story = " ".join(slotlab.output("check", "findings/moves-both-ways", "--no-frequency").split())
-    assert "Step 'forward 1' of the operator 'there'" in story
-    assert "The operator 'there' stops" in story
 
 
 def respell(rng, line):

@@ -4,8 +4,8 @@ include("${CMAKE_CURRENT_LIST_DIR}/../../../cmake/literals.cmake")
 set(styles base task stage crashes dialogs plot map)
 # In dependency order. The scripts are concatenated into one module with imports and exports
 # removed, so top-level names must be unique across files.
-set(scripts dom engine state slots replies narration  # the state, and functions of it
-            actions old_links links procedure         # actions, which change it
+set(scripts dom engine state slots replies narration   # the state, and functions of it
+            actions old_links links history procedure  # actions, which change it
             sequence routes buttons log console dialogs stage crashes feedback plot map answer task
             controls main)
 

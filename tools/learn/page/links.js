@@ -8,14 +8,13 @@
 // Without `do`, `at` and `version`, they are a place. A page from `slotlab show` embeds runs of
 // the checker, `catalog.runs`, with the response of the engine (the simulator), so it can show them
 // without one. A position in such a run needs no `do`.
-// Each place gets an entry in the browser's history, so that Back restores all that it had.
 
 import { giveFeedback } from "./actions.js";
 import { loadStored, store } from "./dom.js";
 import { callEngine, catalog, hasEngine } from "./engine.js";
 import { migrateLink } from "./old_links.js";
-import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLeaves,
-  listLines, listPath, notify, resumeSession, select, startSession } from "./state.js";
+import { addBranch, app, enqueue, findLast, findLevel, findUnsolvedLevel, getOwnEntry, listLines,
+  listPath, notify, select, startSession } from "./state.js";
 
 const findFinding = (name) => catalog.findings.find((each) => each.name === `findings/${name}`);
 
@@ -120,14 +119,15 @@ function showSession(place, { source, run, response, branch, unplayed = [] }, at
   notify("session");
 }
 
-// A level that is opened without further parameters goes on where the user has left it.
+// A level that is opened without further parameters goes on where the user has left it; see
+// history.js.
 function resolveLink(link, attempts) {
   const { level, ...others } = resolvePlace(link);
   const saved = level && Object.keys(others).length === 0 && loadStored(`run-${level}`, null);
   return saved || { link, attempts };
 }
 
-const openPlace = (requestedLink, requestedAttempts = []) => enqueue(async () => {
+export const openPlace = (requestedLink, requestedAttempts = []) => enqueue(async () => {
   const { link, attempts } = resolveLink(requestedLink, requestedAttempts);
   const { do: typedText, at, version, ...requested } = link;
   app.isPlaying = false;
@@ -177,7 +177,7 @@ const describeWholeRun = () =>
   ({ ...describeScenario(), ...describeOwnRun(app.current), at: listLines().length });
 
 // Returns the parameters with which openPlace() restores the session as it is shown.
-function makeLink() {
+export function makeLink() {
   const { place, run } = app;
   if (app.level?.procedure) return place; // such a level has an editor, and no typed lines
   const input = describeOwnRun();
@@ -192,33 +192,6 @@ function makeLink() {
   if (!isOwnScenario || (run && place.dialect)) return { ...describeScenario(), ...input };
   const { do: lines, ...position } = input;
   return { ...place, ...(run && findLast() === app.runEnd ? position : input) };
-}
-
-const visitedSessions = new Map(); // copies of `app`, by the key of their entry in the history
-
-// The entry also has the lines of the user's other attempts, which so survive a reload.
-export function recordInHistory() {
-  const key = history.state?.key ?? Math.random();
-  visitedSessions.set(key, { ...app });
-  const { root, current } = app.crashReplay?.ownSession ?? app;
-  const others = listLeaves(root).filter((leaf) => leaf !== findLast(current));
-  const attempts = app.level?.procedure ? [] : others.map(listLines);
-  const link = makeLink();
-  if (app.level) store(`run-${link.level}`, { link, attempts });
-  history.replaceState({ key, attempts }, "", `#${new URLSearchParams(link)}`);
-}
-
-// Opens the present entry of the history: the page is new, or the user has followed a link, or has
-// gone back or forward.
-export async function openHistoryEntry() {
-  const { state } = history;
-  const saved = visitedSessions.get(state?.key);
-  const resume = () => {
-    resumeSession(saved);
-    notify("session");
-  };
-  await (saved ? enqueue(resume) : openPlace(parseLink(location.href), state?.attempts));
-  if (!state) scrollTo(0, 0);
 }
 
 // Returns the URL of "Copy link". Nobody else has this file, so a link to its embedded run leads to

@@ -69,7 +69,9 @@ set_target_properties(slotlab PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINA
 # ./dev demo gets its first answer from this program, before it compiles the rest.
 slotlab_program(first_answer SOURCES main.cc LIBRARIES ${model} slotlab_cli)
 # See "The allocator" in docs/internals/decisions.md. A sanitizer has an allocator of its own.
-find_library(SLOTLAB_MIMALLOC mimalloc)
-if(SLOTLAB_MIMALLOC AND NOT SLOTLAB_STATIC AND NOT SLOTLAB_SANITIZE AND LINUX)
-  target_link_libraries(slotlab PRIVATE $<$<CONFIG:Release>:${SLOTLAB_MIMALLOC}>)
+find_library(SLOTLAB_JEMALLOC jemalloc)
+if(SLOTLAB_JEMALLOC AND NOT SLOTLAB_STATIC AND NOT SLOTLAB_SANITIZE AND LINUX)
+  foreach(program slotlab first_answer)
+    target_link_libraries(${program} PRIVATE $<$<CONFIG:Release>:${SLOTLAB_JEMALLOC}>)
+  endforeach()
 endif()

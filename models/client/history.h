@@ -22,12 +22,10 @@ class Register {
  public:
   static constexpr std::size_t kMaxMappings = 64;
 
-  explicit Register(const RegisterValue& value = {}) : mappings_{ReadMapping({value})} {}
+  explicit Register(const RegisterValue& value = {}) : Register(ReadMapping({value})) {}
   // Returns a register that may hold any of `values`, as one does after writes without a reply.
   static Register make_ambiguous(const std::set<RegisterValue>& values) {
-    Register result;
-    result.mappings_ = {ReadMapping(values)};
-    return result;
+    return Register(ReadMapping(values));
   }
 
   // Records an invocation. The operation is pending until it completes or is rejected.
@@ -57,6 +55,7 @@ class Register {
   }
 
  private:
+  explicit Register(ReadMapping mapping) { mappings_.insert(std::move(mapping)); }
   bool retire(OpId id, std::set<ReadMapping> remaining);
 
   std::set<ReadMapping> mappings_;

@@ -19,20 +19,20 @@ bool is_peer(const NodeState& state, NodeId id, const NodeRecord& record) {
 void enable_pings(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (settings.heartbeats != Heartbeats::ping_pong) return;
   const sim::Duration period = compute_ping_period(state, settings);
+  const sim::EnabledStep usual{.guard = sim::Guard::can_send,
+                               .stream = protocol::kOutbound,
+                               .is_periodic = true,
+                               .delay_min = sim::Duration{period.us / 10 * 9},
+                               .delay_max = sim::Duration{period.us / 10 * 11}};
   for (const auto& [peer, record] : state.config.nodes) {
     if (!is_peer(state, peer, record)) continue;
-    sim::EnabledStep ping{.code = make_step(StepKind::ping, peer),
-                          .guard = sim::Guard::can_send,
-                          .peer = settings.directory[peer].actor,
-                          .stream = protocol::kOutbound,
-                          .is_periodic = true,
-                          .delay_min = sim::Duration{period.us / 10 * 9},
-                          .delay_max = sim::Duration{period.us / 10 * 11}};
+    sim::EnabledStep& ping = out.emplace_back(usual);
+    ping.code = make_step(StepKind::ping, peer);
+    ping.peer = settings.directory[peer].actor;
     if (!has_link(state, peer)) {  // reconnect and ping on the next tick
       ping.delay_min = sim::Duration{};
       ping.delay_max = sim::milliseconds(100);
     }
-    out.push_back(ping);
   }
 }
 

@@ -68,12 +68,13 @@ constexpr Module kModules[] = {
     {.commands = unmodelled_commands},
 };
 
-// Packs node IDs and flags into 64-bit integers.
+// Packs bytes, such as node IDs, and flags into 64-bit integers.
 class BitPacker {
  public:
   explicit BitPacker(std::vector<std::uint64_t>& out) : out_(out) {}
-  BitPacker& add(NodeId id) {
-    bits_ = bits_ << 8 | protocol::index(id);
+  BitPacker& add(auto byte) {
+    static_assert(sizeof(byte) == 1);
+    bits_ = bits_ << 8 | static_cast<std::uint8_t>(byte);
     return *this;
   }
   BitPacker& flag(bool set) {
@@ -132,12 +133,11 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
 [[gnu::flatten]] void append_enabled_cache_key(const NodeState& state, const NodeSettings& settings,
                                                std::vector<std::uint64_t>& out) {
   const VolatileState& memory = state.memory;
-  const bool cacheable = settings.timed_guards && memory.state_ok && !memory.election.scheduled &&
-                         !memory.election.due && !memory.manual.running && !memory.migration &&
-                         !memory.loading && memory.blacklist.empty() && state.expires.empty() &&
-                         state.jobs.list.empty() && state.jobs.pending_trims.empty() &&
-                         memory.waits.empty() && !memory.client_pause && !state.pending_dump &&
-                         !memory.lag.save;
+  const bool cacheable =
+      settings.timed_guards && !memory.election.scheduled && !memory.election.due &&
+      !memory.manual.running && !memory.migration && !memory.loading && memory.blacklist.empty() &&
+      state.expires.empty() && state.jobs.list.empty() && state.jobs.pending_trims.empty() &&
+      memory.waits.empty() && !memory.client_pause && !state.pending_dump && !memory.lag.save;
   if (!cacheable) return;
   // This runs after each event, on hundreds of records. The first eight bytes of a record contain
   // every field except the epoch, so copy them directly.
@@ -163,7 +163,13 @@ void append_enabled_steps(const NodeState& state, const NodeSettings& settings, 
   BitPacker bits(out);
   bits.flag(settings.allow_replica_migration).flag(settings.upgrade != nullptr);
   bits.add(state.config.me).add(memory.replicating_from).flag(memory.data_too_old);
-  bits.flag(memory.awaits_snapshot).flag(memory.is_link_reset).end();
+  bits.flag(memory.awaits_snapshot).flag(memory.is_link_reset);
+  bits.flag(memory.history.id.is_set()).add(memory.history.id.creator);
+  bits.flag(memory.state_ok)
+      .flag(settings.full_coverage)
+      .add(memory.rejoin_delay)
+      .add(memory.size)
+      .end();
   for (const auto& [id, peer] : memory.peers) {
     bits.add(id).flag(peer.fail_undo_elapsed).flag(peer.voted_recently);
     bits.flag(peer.migrate_target).flag(peer.no_link);

@@ -79,7 +79,7 @@ std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(
   if (settings_->mixed_versions) sim::encode(out, settings_->upgrade != nullptr);
 }
 
-bool Node::is_unchanged_from(const sim::Actor& original) const {
+[[gnu::flatten]] bool Node::is_unchanged_from(const sim::Actor& original) const {
   const Node& other = static_cast<const Node&>(original);
   return settings_ == other.settings_ && state_ == other.state_;
 }

@@ -7,6 +7,7 @@
 // allows in the exhaustive search.
 #pragma once
 
+#include <bit>
 #include <concepts>
 #include <cstdint>
 #include <map>
@@ -27,6 +28,7 @@
 #include "models/protocol/slot_map.h"
 #include "models/protocol/slots.h"
 #include "sim/base/flat_map.h"
+#include "sim/base/shared_value.h"
 #include "sim/time/instant.h"
 
 namespace slotlab::node {
@@ -65,7 +67,14 @@ struct NodeRecord {
     return std::tie(replica, pfail, fail, handshake, no_addr, no_failover, master, config_epoch,
                     shard);
   }
-  bool operator==(const NodeRecord&) const = default;
+  bool operator==(const NodeRecord& other) const {  // A search compares millions of these.
+    static_assert(std::has_unique_object_representations_v<NodeRecord>);
+    struct Words {
+      std::uint64_t first, second;
+      bool operator==(const Words&) const = default;
+    };
+    return std::bit_cast<Words>(*this) == std::bit_cast<Words>(other);
+  }
 };
 
 // The contents of nodes.conf.
@@ -232,10 +241,10 @@ struct NodeState {
   std::map<std::string, UnloggedDeletion> unlogged;
   // Clients that were waiting for a reply at a crash. The restart resets their connections.
   std::set<sim::ActorId> interrupted_clients;
-  Jobs jobs;             // empty unless the run uses atomic slot migration
-  DurableState written;  // nodes.conf in the operating system's page cache
+  Jobs jobs;                               // empty unless the run uses atomic slot migration
+  sim::SharedValue<DurableState> written;  // nodes.conf in the operating system's page cache
   // nodes.conf as of the last fsync. Equals `written` unless power loss faults are enabled.
-  DurableState synced;
+  sim::SharedValue<DurableState> synced;
   SavedSnapshot dump;                         // tracked only if a restart can load it
   std::optional<SavedSnapshot> pending_dump;  // what the child of BGSAVE is writing
   // What a command or an expiry has removed here. No server has this; see properties/own_writes.h.

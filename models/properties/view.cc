@@ -1,7 +1,5 @@
 #include "models/properties/view.h"
 
-#include <typeinfo>
-
 #include "models/properties/violation_text.h"
 #include "sim/base/assert.h"
 
@@ -15,12 +13,6 @@ bool knows_peer(const sim::SystemView& view, sim::ActorId node, sim::ActorId pee
 }
 
 }  // namespace
-
-const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) {
-  const sim::Actor& actor = view.actor(id);
-  SIM_ASSERT(typeid(actor) == typeid(node::Node));  // much faster than dynamic_cast
-  return static_cast<const node::Node&>(actor).state();
-}
 
 const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id) {
   const auto* op = dynamic_cast<const oper::Operator*>(&view.actor(id));
@@ -48,7 +40,7 @@ bool has_left_cluster(const ActorRoles& roles, const sim::SystemView& view, sim:
 
 const node::DurableState* effective_config(const sim::SystemView& view, sim::ActorId id) {
   if (is_live(view, id)) return &node_state(view, id).config;
-  return status(view, id) == sim::Status::down ? &node_state(view, id).written : nullptr;
+  return status(view, id) == sim::Status::down ? &*node_state(view, id).written : nullptr;
 }
 
 Violation at_slot(const ActorRoles& roles, protocol::SlotClass slot, Violation violation) {
@@ -66,12 +58,10 @@ std::string format_slot_class(const ActorRoles& roles, protocol::SlotClass slot)
 }
 
 void encode_slots_and_keys(const sim::Actor& actor, sim::Encoder& out) {
-  if (typeid(actor) != typeid(node::Node)) {
-    actor.encode(out);
-    return;
-  }
-  const node::NodeState& state = static_cast<const node::Node&>(actor).state();
-  for (const node::DurableState* config : {&state.config, &state.written}) {
+  const node::Node* const node = cast_node(actor);
+  if (node == nullptr) return actor.encode(out);
+  const node::NodeState& state = node->state();
+  for (const node::DurableState* config : {&state.config, &*state.written}) {
     sim::encode(out, std::tie(config->me, config->owner));
     sim::encode(out, std::tie(config->migrating_to, config->importing_from));
     sim::encode(out, config->nodes.size());

@@ -13,7 +13,15 @@
 
 namespace slotlab::properties {
 
-const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id);
+// Returns null for any other actor. It is much faster than dynamic_cast.
+inline const node::Node* cast_node(const sim::Actor& actor) {
+  return &typeid(actor) == &typeid(node::Node) ? static_cast<const node::Node*>(&actor) : nullptr;
+}
+inline const node::NodeState& node_state(const sim::SystemView& view, sim::ActorId id) {
+  const node::Node* const node = cast_node(view.actor(id));
+  SIM_ASSERT(node != nullptr);
+  return node->state();
+}
 const oper::Operator& get_operator(const sim::SystemView& view, sim::ActorId id);
 
 inline sim::Status status(const sim::SystemView& view, sim::ActorId id) {

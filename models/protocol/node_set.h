@@ -50,7 +50,7 @@ class NodeSet {
   void clear() { words_ = {}; }
   bool contains(NodeId node) const { return (words_[index(node) / 64] & bit(node)) != 0; }
   std::size_t count(NodeId node) const { return contains(node) ? 1 : 0; }
-  bool empty() const { return next(0) == kEnd; }
+  bool empty() const { return *this == NodeSet(); }
   std::size_t size() const {
     std::size_t n = 0;
     for (const std::uint64_t word : words_) {
@@ -60,7 +60,10 @@ class NodeSet {
   }
   const_iterator begin() const { return {*this, 0}; }
   const_iterator end() const { return {*this, kEnd}; }
-  bool operator==(const NodeSet&) const = default;
+  bool operator==(const NodeSet& other) const {  // without the call of memcmp()
+    const auto differ = [&](std::size_t i) { return words_[i] ^ other.words_[i]; };
+    return (differ(0) | differ(1) | differ(2) | differ(3)) == 0;
+  }
 
  private:
   static constexpr std::size_t kEnd = 256;

@@ -61,7 +61,7 @@ class SlotMap {
 
  private:
   // The properties of a search call this most, so the binary search has no unpredictable branch.
-  std::size_t find_run(std::size_t slot) const {
+  [[gnu::always_inline]] std::size_t find_run(std::size_t slot) const {
     SIM_ASSERT(slot < size_);
     std::size_t run = 0;
     for (std::size_t count = runs_.size(); count > 1; count -= count / 2)

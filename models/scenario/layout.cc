@@ -35,8 +35,9 @@ constexpr std::uint16_t kFirstPort = 7001;
 // Generated ids ascend in file order. The order matters in an epoch collision, where the node with
 // the smaller id takes a new epoch. Adds the result to `used`.
 std::string allocate_id(std::size_t number, std::set<std::string>& used) {
+  const std::string digits = fmt::format("{:02x}", number);
   std::string id;
-  for (int i = 0; i < 20; ++i) id += fmt::format("{:02x}", number);
+  for (int i = 0; i < 20; ++i) id += digits;
   for (std::size_t other = 0; !used.insert(id).second; ++other) {
     id = fmt::format("{:02x}{:038x}", number, other);
   }

@@ -72,14 +72,14 @@ class FlatMap {
     return std::ranges::lower_bound(entries_, key, {}, &Entry::first);
   }
   // Returns the key's index, or size() if it is absent. O(1) if the keys are 0, 1, 2, ...
-  std::ptrdiff_t find_index(Key key) const {
+  [[gnu::always_inline]] std::ptrdiff_t find_index(Key key) const {
     const auto guess = static_cast<std::size_t>(key);
     if (guess < size() && entries_[guess].first == key) return static_cast<std::ptrdiff_t>(guess);
     return search(key);
   }
   // The keys are distinct integers, so their distances from the first and the last one bound the
   // index. Both bounds are exact for a range of consecutive keys at that end.
-  std::ptrdiff_t search(Key key) const {
+  [[gnu::noinline]] std::ptrdiff_t search(Key key) const {
     const std::ptrdiff_t count = std::ssize(entries_);
     if (empty() || key < entries_.front().first || entries_.back().first < key) return count;
     const auto distance = [&](Key from, Key to) {

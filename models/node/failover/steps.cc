@@ -53,7 +53,6 @@ EnabledStep timer(sim::StepCode code, Duration delay) { return timer(code, delay
 // SOURCE: valkey#2154, clusterNodeCronHandleReconnect.
 EnabledStep make_crash_suspicion(EnabledStep step, const NodeState& state,
                                  const NodeSettings& settings) {
-  step.code = make_step(StepKind::suspect, step_node(step.code), kCrashed);
   step.guard = Guard::dead;
   if (!settings.dialect.descends_from(Release::valkey_9)) return step;
   const std::uint64_t later_us =
@@ -65,28 +64,31 @@ EnabledStep make_crash_suspicion(EnabledStep step, const NodeState& state,
 
 void enable_suspicions(const NodeState& state, const NodeSettings& settings, EnabledSteps& out) {
   if (!settings.failure_detection) return;
+  // The next PING expires after one node timeout.
+  const Duration min_delay = settings.node_timeout;
+  EnabledStep silent =
+      timer(/*code=*/0, min_delay, min_delay + compute_ping_period(state, settings) + kCron);
+  // A node that is blocked in MIGRATE answers no PING.
+  silent.guard = settings.timed_guards ? Guard::silent : Guard::unreachable;
+  const EnabledStep crashed = make_crash_suspicion(silent, state, settings);
+  EnabledStep slow = timer(/*code=*/0, min_delay, times(settings.node_timeout, 10));
+  slow.guard = Guard::reachable;
+  slow.fair = false;
+  slow.budget = kSuspicionBudget;
   const sim::ActorId own = settings.directory[state.config.me].actor;
+  const auto enable = [&](const EnabledStep& kind, NodeId node, std::uint32_t cause) {
+    EnabledStep& step = out.emplace_back(kind);
+    step.code = make_step(StepKind::suspect, node, cause);
+    step.peer = settings.directory[node].actor;
+  };
   for (const auto& [node, record] : state.config.nodes) {
-    const sim::ActorId peer = settings.directory[node].actor;
-    if (peer == own || record.handshake || record.no_addr || is_failing(record)) continue;
+    const bool is_own = settings.directory[node].actor == own;
+    if (is_own || record.handshake || record.no_addr || is_failing(record)) continue;
     // SOURCE: Redis 7.0.15, clusterCron, which pings mf_slave instead of checking its timeout.
     if (node == state.memory.manual.replica) continue;
-    // The next PING expires after one node timeout.
-    const Duration min_delay = settings.node_timeout;
-    EnabledStep silent = timer(make_step(StepKind::suspect, node, kUnreachable), min_delay,
-                               min_delay + compute_ping_period(state, settings) + kCron);
-    // A node that is blocked in MIGRATE answers no PING.
-    silent.guard = settings.timed_guards ? Guard::silent : Guard::unreachable;
-    silent.peer = peer;
-    out.push_back(silent);
-    if (settings.timed_guards) out.push_back(make_crash_suspicion(silent, state, settings));
-    EnabledStep slow = timer(make_step(StepKind::suspect, node, kReachable), min_delay,
-                             times(settings.node_timeout, 10));
-    slow.guard = Guard::reachable;
-    slow.peer = peer;
-    slow.fair = false;
-    slow.budget = kSuspicionBudget;
-    out.push_back(slow);
+    enable(silent, node, kUnreachable);
+    if (settings.timed_guards) enable(crashed, node, kCrashed);
+    enable(slow, node, kReachable);
   }
 }
 

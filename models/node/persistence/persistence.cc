@@ -74,8 +74,9 @@ void restore_unlogged_keys(NodeState& state, const NodeSettings& settings) {
   state.unlogged.clear();
 }
 
-// In-place implementation of to_saved_config().
-void strip_unsaved_state(DurableState& file, const NodeSettings& settings) {
+}  // namespace
+
+DurableState to_saved_config(DurableState file, const NodeSettings& settings) {
   erase_if(file.nodes, [](const auto& entry) { return entry.second.handshake; });
   // Skip the scan when possible, because this runs after each command.
   if (!file.migrating_to.is_all(kNoNode) && !file.importing_from.is_all(kNoNode)) {
@@ -85,13 +86,6 @@ void strip_unsaved_state(DurableState& file, const NodeSettings& settings) {
   }
   if (settings.dialect.has(Rule::replica_epoch_is_masters)) reset_replica_epochs(file, settings);
   if (file.current_epoch <= greatest_config_epoch(file)) file.current_epoch = 0;
-}
-
-}  // namespace
-
-DurableState to_saved_config(const DurableState& config, const NodeSettings& settings) {
-  DurableState file = config;
-  strip_unsaved_state(file, settings);
   return file;
 }
 
@@ -102,8 +96,7 @@ void save_config(Context& context, bool fsync) {
 void write_config(Context& context, bool fsync) {
   if (!context.settings.can_crash) return;
   NodeState& state = context.state;
-  state.written = state.config;  // reuses the existing allocation
-  strip_unsaved_state(state.written, context.settings);
+  state.written = to_saved_config(state.config, context.settings);
   if (fsync || !context.settings.power_loss) state.synced = state.written;
 }
 
@@ -111,7 +104,7 @@ void discard_volatile_state(NodeState& state, const NodeSettings& settings, sim:
   SIM_ASSERT(settings.can_crash);
   if (kind == sim::CrashKind::power_loss) state.written = state.synced;
   state.synced = state.written;
-  state.config = state.written;
+  state.config = *state.written;
   record_interrupted_clients(state);
   if (settings.persist_keys) restore_unlogged_keys(state, settings);
   // Under `handover`, the reply to an interrupted MIGRATE can be sent after the restart.

@@ -9,7 +9,7 @@ namespace slotlab::node {
 
 // Returns `config` as stored in nodes.conf, without data that cannot affect a restart: handshakes,
 // the importing state of a migrating slot, and a current epoch implied by the config epochs.
-DurableState to_saved_config(const DurableState& config, const NodeSettings& settings);
+DurableState to_saved_config(DurableState file, const NodeSettings& settings);
 
 // Saves nodes.conf. That takes time in a timed run, and write_config() follows at its end.
 // SOURCE: Redis 7.0.15, clusterSaveConfig in src/cluster.c.

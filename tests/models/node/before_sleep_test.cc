@@ -31,7 +31,7 @@ Harness win_election(const char* dialect) {
 // clusterFailoverReplaceYourMaster saves with fsync.
 TEST(DeferredWork, PromotionIsSyncedDespiteOtherSave) {
   for (const char* dialect : {"redis-3.0", "redis-7.0"}) {
-    EXPECT_FALSE(win_election(dialect).state.synced.nodes.at(A1).replica) << dialect;
+    EXPECT_FALSE(win_election(dialect).state.synced->nodes.at(A1).replica) << dialect;
   }
 }
 

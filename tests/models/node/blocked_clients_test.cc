@@ -224,7 +224,7 @@ TEST(PostponedCommand, SavesItsChange) {
   EventHarness a(A);
   a.send_all({"CLIENT PAUSE 5", "CLUSTER SETSLOT 7 NODE B"});
   a.fire(StepKind::unpause);
-  EXPECT_TRUE(a.state.written.owner[kSlot7] == B);
+  EXPECT_TRUE(a.state.written->owner[kSlot7] == B);
 }
 
 TEST(PostponedCommand, AcknowledgedSetslotSavesItsChange) {
@@ -233,7 +233,7 @@ TEST(PostponedCommand, AcknowledgedSetslotSavesItsChange) {
   a.send("CLIENT PAUSE 5");
   EXPECT_EQ(a.receive_ack(A1, 1), "");
   EXPECT_EQ(a.fire(StepKind::unpause), "+OK");
-  EXPECT_TRUE(a.state.written.owner[kSlot7] == B);
+  EXPECT_TRUE(a.state.written->owner[kSlot7] == B);
 }
 
 TEST(PostponedCommand, GrantOfSlotsSavesItsChange) {
@@ -243,7 +243,7 @@ TEST(PostponedCommand, GrantOfSlotsSavesItsChange) {
   b.receive_job_message(JobMessage::Kind::grant, A);
   EXPECT_EQ(b.owner(kSlot7), A);
   b.fire(StepKind::unpause);
-  EXPECT_TRUE(b.state.written.owner[kSlot7] == B);
+  EXPECT_TRUE(b.state.written->owner[kSlot7] == B);
 }
 
 // Valkey 8.0, replicationCountAcksByOffset.

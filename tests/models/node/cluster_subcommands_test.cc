@@ -106,7 +106,7 @@ TEST(SlotSubcommands, FlushslotsUpdatesStateAndSaves) {
   EventHarness a(A);
   a.send("CLUSTER FLUSHSLOTS");
   EXPECT_TRUE(a.run_text("CLUSTER INFO").starts_with("cluster_state:fail"));
-  EXPECT_FALSE(a.state.written.owner.has(A));
+  EXPECT_FALSE(a.state.written->owner.has(A));
 }
 
 // clusterCommand.
@@ -159,8 +159,8 @@ TEST(SoftReset, ClosesEverySlotAndSaves) {
   EventHarness a(A);
   EXPECT_EQ(a.send("CLUSTER SETSLOT 7 MIGRATING A"), "+OK");
   a.send("CLUSTER RESET");
-  EXPECT_TRUE(a.state.written.migrating_to.is_all(kNoNode));
-  EXPECT_EQ(a.state.written.nodes.size(), 1u);
+  EXPECT_TRUE(a.state.written->migrating_to.is_all(kNoNode));
+  EXPECT_EQ(a.state.written->nodes.size(), 1u);
 }
 
 // clusterReset changes the replication state only on a replica.

@@ -205,7 +205,7 @@ TEST(Meet, SendsMeetAndStartsHandshake) {
   ASSERT_EQ(a.sent_to(D).size(), 1u);
   EXPECT_EQ(a.sent_to(D).front().header.type, PacketType::meet);
   EXPECT_EQ(a.run_text("CLUSTER FORGET D"), "ERR Unknown node " + hex_id(D));
-  EXPECT_EQ(a.state.written.nodes.count(D), 0u);
+  EXPECT_EQ(a.state.written->nodes.count(D), 0u);
   const sim::StepCode timeout_step = make_step(StepKind::membership_timeout, D, 1);
   ASSERT_NE(a.find_step(timeout_step), nullptr);
   a.take(timeout_step);
@@ -236,7 +236,7 @@ TEST(Saveconfig, FsyncsNodesConf) {
   Harness a(A);
   a.config().current_epoch = 9;
   EXPECT_EQ(a.run_text("CLUSTER SAVECONFIG"), "OK");
-  EXPECT_EQ(a.state.synced.current_epoch, 9u);
+  EXPECT_EQ(a.state.synced->current_epoch, 9u);
   EXPECT_TRUE(a.todo.fsync);
 }
 

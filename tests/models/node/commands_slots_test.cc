@@ -172,7 +172,7 @@ TEST(SetConfigEpoch, RequiresFreshIsolatedNode) {
   EXPECT_EQ(a.run_text("CLUSTER SET-CONFIG-EPOCH 7"), "OK");
   EXPECT_EQ(a.myself().config_epoch, 7u);
   EXPECT_EQ(a.config().current_epoch, 7u);
-  EXPECT_EQ(a.state.written.nodes.at(A).config_epoch, 7u);
+  EXPECT_EQ(a.state.written->nodes.at(A).config_epoch, 7u);
 }
 
 TEST(Expiry, ReplicaDoesNotDeleteExpiredKey) {

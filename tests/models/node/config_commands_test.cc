@@ -86,7 +86,7 @@ TEST(ConfigCommands, TransactionSeesItsOwnChange) {
 TEST(ConfigCommands, SavesNodesConfOnlyIfNoFailoverChanges) {
   Harness a1(A1);
   a1.run("CONFIG SET cluster-replica-no-failover yes");
-  EXPECT_TRUE(a1.state.written.nodes.at(A1).no_failover);
+  EXPECT_TRUE(a1.state.written->nodes.at(A1).no_failover);
   a1.run("CONFIG SET cluster-replica-no-failover yes");
   EXPECT_FALSE(a1.todo.save);
 }

@@ -149,7 +149,9 @@ TEST(CrashReasons, NameEachUnsavedSlotChange) {
                {&DurableState::migrating_to, kNoNode, B, "end-migration/disk"}};
   for (const auto& each : cases) {
     Server a(A);
-    (a.state.written.*each.map)[kSlot7] = each.saved;
+    DurableState file = *a.state.written;
+    (file.*each.map)[kSlot7] = each.saved;
+    a.state.written = file;
     (a.config().*each.map)[kSlot7] = each.unsaved;
     a.kill();
     EXPECT_TRUE(a.has_reason(each.reason)) << each.reason;

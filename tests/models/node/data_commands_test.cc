@@ -101,7 +101,9 @@ TEST(DataCommands, InfoAllSeparatesSectionsWithEmptyLine) {
 // roleCommand tests masterhost, which clusterCron sets only if the master is known.
 TEST(DataCommands, ReplicaThatStartsWithoutMasterReportsMasterRole) {
   Harness a1(A1);
-  a1.state.written.nodes.at(A1).master = kNoNode;
+  DurableState file = *a1.state.written;
+  file.nodes.at(A1).master = kNoNode;
+  a1.state.written = file;
   a1.crash();
   a1.restart();
   EXPECT_EQ(a1.run("ROLE").items.at(0).text, "master");

@@ -120,7 +120,7 @@ TEST(Election, KeepsPreviousEpochUntilVoteRequest) {
   EXPECT_EQ(a1.state.memory.election.votes, 0);
   a1.take(kElectionDue);
   EXPECT_EQ(a1.state.memory.election.epoch, 4u);
-  EXPECT_EQ(a1.state.synced.current_epoch, a1.state.written.current_epoch);
+  EXPECT_EQ(a1.state.synced->current_epoch, a1.state.written->current_epoch);
 }
 
 TEST(Election, NoFailoverReplicaRequiresManualFailover) {
@@ -204,7 +204,7 @@ TEST(Takeover, SavesConfigAndEndsManualFailover) {
   EXPECT_TRUE(a1.todo.save && a1.todo.fsync);
   EXPECT_EQ(a1.state.memory.manual, ManualFailover{});
   EXPECT_EQ(a1.state.memory.replicating_from, kNoNode);
-  EXPECT_FALSE(a1.state.written.nodes.at(A1).replica);
+  EXPECT_FALSE(a1.state.written->nodes.at(A1).replica);
 }
 
 TEST(ClusterHealth, ComputesSizeCoverageAndMajority) {

@@ -36,7 +36,7 @@ TEST(Suspicion, SetsPfailWithoutSaving) {
   EXPECT_TRUE(a.record(B).pfail);
   EXPECT_FALSE(a.record(B).fail);
   EXPECT_FALSE(a.todo.save);
-  EXPECT_FALSE(a.state.written.nodes.at(B).pfail);
+  EXPECT_FALSE(a.state.written->nodes.at(B).pfail);
   EXPECT_TRUE(a.effects.outputs.empty());
 }
 
@@ -58,7 +58,7 @@ TEST(FailReport, MarksFailWithQuorum) {
   EXPECT_TRUE(a.has_reason("mark-failed/quorum"));
   EXPECT_EQ(a.count_packets(PacketType::fail), 4u);  // B, C, A1 and B1
   EXPECT_EQ(a.sent_to(C).front().subject, B);
-  EXPECT_TRUE(a.state.written.nodes.at(B).fail);
+  EXPECT_TRUE(a.state.written->nodes.at(B).fail);
 }
 
 TEST(FailReport, DoesNotFailReachableNode) {

@@ -41,7 +41,7 @@ TEST(Election, StartsWhenMasterFails) {
   EXPECT_EQ(a1.config().current_epoch, 3u);
   a1.take(kElectionDue);
   EXPECT_EQ(a1.config().current_epoch, 4u);
-  EXPECT_EQ(a1.state.written.current_epoch, 4u);
+  EXPECT_EQ(a1.state.written->current_epoch, 4u);
   EXPECT_EQ(a1.count_packets(PacketType::auth_request), 4u);  // to masters and replicas
   EXPECT_FALSE(a1.sent_to(B).front().header.force_ack);
   EXPECT_EQ(a1.sent_to(B).front().header.current_epoch, 4u);
@@ -61,7 +61,7 @@ TEST(Election, WinsWithMajorityAndClaimsMasterSlots) {
   EXPECT_EQ(a1.owner(kAnchorA), A1);
   EXPECT_EQ(a1.owner(kSlot7), A1);
   EXPECT_EQ(a1.owner(kAnchorB), B);
-  EXPECT_EQ(a1.state.written.owner[kSlot7], A1);
+  EXPECT_EQ(a1.state.written->owner[kSlot7], A1);
   ASSERT_FALSE(a1.sent_to(B).empty());
   EXPECT_TRUE(a1.sent_to(B).back().header.slots.has(kSlot7));
   EXPECT_EQ(a1.sent_to(B).back().header.config_epoch, 4u);
@@ -172,7 +172,7 @@ TEST(Vote, IsGrantedOncePerEpochAndPersisted) {
   EXPECT_EQ(b.sent_to(A1).front().header.type, PacketType::auth_ack);
   EXPECT_EQ(b.config().last_vote_epoch, 4u);
   EXPECT_TRUE(b.todo.fsync);
-  EXPECT_EQ(b.state.written.last_vote_epoch, 4u);
+  EXPECT_EQ(b.state.written->last_vote_epoch, 4u);
   b.receive(make_vote_request(b, A1));
   EXPECT_TRUE(b.has_reason("deny-vote", "already voted in this epoch"));
   EXPECT_TRUE(b.effects.outputs.empty());
@@ -185,7 +185,7 @@ TEST(Vote, IsNotPersistedInRedis30) {
   b.config().current_epoch = 4;
   b.receive(make_vote_request(b, A1));
   EXPECT_EQ(b.config().last_vote_epoch, 4u);
-  EXPECT_EQ(b.state.written.last_vote_epoch, 0u);
+  EXPECT_EQ(b.state.written->last_vote_epoch, 0u);
   EXPECT_EQ(b.count_packets(PacketType::auth_ack), 1u);
 }
 

@@ -49,7 +49,7 @@ TEST(InitialNodeView, NodesConfIsNotTrackedWithoutCrashes) {
   Server a(A);
   a.configure().can_crash = false;
   a.start_with({});
-  EXPECT_TRUE(a.state.written == DurableState{});
+  EXPECT_TRUE(*a.state.written == DurableState{});
 }
 
 TEST(InitialNodeView, HandoverOmitsOtherOwnersRolesAndNodes) {

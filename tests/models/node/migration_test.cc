@@ -105,7 +105,7 @@ TEST(Migration, ValkeyPausesRequestsAndGrants) {
   EXPECT_EQ(b.job().phase, JobPhase::done);
   EXPECT_EQ(b.owner(kSlot7), B);
   EXPECT_EQ(b.myself().config_epoch, 4u);
-  EXPECT_TRUE(b.state.written.owner[kSlot7] == B && b.state.memory.state_ok);
+  EXPECT_TRUE(b.state.written->owner[kSlot7] == B && b.state.memory.state_ok);
   EXPECT_EQ(b.count_packets(protocol::PacketType::heartbeat), 4u);
 }
 

@@ -224,7 +224,9 @@ TEST(NodeActor, EncodesSyncedConfigOnlyWithPowerLoss) {
     const Settings settings = test_settings({.power_loss = power_loss});
     const NodeState state = initial_state(*settings, A, test_cluster({}));
     NodeState other = state;
-    other.synced.current_epoch = 9;
+    DurableState file = *state.synced;
+    file.current_epoch = 9;
+    other.synced = file;
     sim::Encoder one, two;
     Node(settings, state).encode(one);
     Node(settings, other).encode(two);

@@ -97,7 +97,7 @@ TEST(ReceivedIdentity, HandshakeIsAnsweredAndSaved) {
   EXPECT_EQ(a.count_packets(PacketType::pong), 1u);
   EXPECT_TRUE(a.todo.save);
   a.receive(make_packet_of_d(PacketType::pong));
-  EXPECT_TRUE(a.state.written.nodes.contains(D));
+  EXPECT_TRUE(a.state.written->nodes.contains(D));
 }
 
 TEST(ReceivedIdentity, MeetFromKnownNodeIsNotSaved) {
@@ -118,7 +118,7 @@ TEST(ReceivedIdentity, ReplyFromOtherAddressDoesNotEndHandshake) {
 TEST(ReceivedIdentity, MismatchIsSaved) {
   TestNode a(A);
   a.receive_from(to_actor(C), make_packet_of_d(PacketType::pong));
-  EXPECT_TRUE(a.state.written.nodes.at(C).no_addr);
+  EXPECT_TRUE(a.state.written->nodes.at(C).no_addr);
   a.receive_from(to_actor(C), make_packet_of_d(PacketType::pong));
   EXPECT_FALSE(a.todo.save);  // only once
   EXPECT_FALSE(has_effect(a, Effect::lose_address));
@@ -182,7 +182,7 @@ TEST(ReceivedRole, IsSavedOnlyIfMasterChanges) {
   c.receive(make_role(c, A1, A));
   EXPECT_FALSE(c.todo.save);
   c.receive(make_role(c, A1, B));
-  EXPECT_EQ(c.state.written.nodes.at(A1).master, B);
+  EXPECT_EQ(c.state.written->nodes.at(A1).master, B);
 }
 
 // Valkey broadcasts changes of role since 8.1.
@@ -191,7 +191,7 @@ TEST(ReceivedRole, SubReplicaSyncsAndAnnouncesNewMaster) {
     TestNode a1(A1, {.dialect = dialect, .replicas = true, .power_loss = true});
     a1.config().nodes[D] = a1.myself();
     a1.receive(make_role(a1, A, D));
-    EXPECT_EQ(a1.state.synced.nodes.at(A1).master, D);
+    EXPECT_EQ(a1.state.synced->nodes.at(A1).master, D);
     EXPECT_EQ(a1.sent_to(C).size(), dialect == "valkey-9" ? 1u : 0u);
   }
 }
@@ -225,7 +225,7 @@ Packet make_update(Packet packet) {
 TEST(ReceivedUpdate, NewEpochIsSyncedWithoutNewSlots) {
   TestNode c(C, {.power_loss = true});
   c.receive(make_update(c.heartbeat_from(A)));
-  EXPECT_EQ(c.state.synced.nodes.at(B).config_epoch, 4u);
+  EXPECT_EQ(c.state.synced->nodes.at(B).config_epoch, 4u);
 }
 
 TEST(ReceivedUpdate, IsIgnoredFromUnknownSender) {

@@ -61,7 +61,7 @@ TEST(ProcessKill, TreatsWrittenConfigAsSynced) {
   TestNode b(B, {.power_loss = true});
   b.setslot("7 IMPORTING A");  // saved without fsync
   b.crash();
-  EXPECT_EQ(b.state.synced, b.state.written);
+  EXPECT_EQ(*b.state.synced, *b.state.written);
 }
 
 TEST(PowerLoss, KeepsSyncedConfig) {
@@ -134,7 +134,7 @@ TEST(Startup, SetsImportingForKeysInUnownedSlot) {
   EXPECT_EQ(b.config().importing_from[kSlot7], A);
   EXPECT_FALSE(b.state.keys[kSlot7].empty());
   EXPECT_TRUE(b.has_reason("start-import/stored-keys"));
-  EXPECT_EQ(b.state.written.importing_from[kSlot7], A);  // saved immediately
+  EXPECT_EQ(b.state.written->importing_from[kSlot7], A);  // saved immediately
 }
 
 TEST(Startup, DeletesKeysInUnownedSlotInValkey) {
@@ -247,17 +247,17 @@ TEST(SavedConfig, IsNotModelledWithoutCrashes) {
   auto settings = std::make_shared<NodeSettings>(*b.settings);
   settings->can_crash = false;
   b.settings = settings;
-  const DurableState before = b.state.written;
+  const DurableState before = *b.state.written;
   b.setslot("7 IMPORTING A");
-  EXPECT_EQ(b.state.written, before);
+  EXPECT_EQ(*b.state.written, before);
 }
 
 TEST(SavedConfig, RequiresFsyncOnlyWithPowerLoss) {
   for (const bool power_loss : {true, false}) {
     TestNode b(B, {.power_loss = power_loss});
     b.setslot("7 IMPORTING A");
-    EXPECT_EQ(b.state.written.importing_from[kSlot7], A);
-    EXPECT_EQ(b.state.synced.importing_from[kSlot7], power_loss ? kNoNode : A);
+    EXPECT_EQ(b.state.written->importing_from[kSlot7], A);
+    EXPECT_EQ(b.state.synced->importing_from[kSlot7], power_loss ? kNoNode : A);
   }
 }
 

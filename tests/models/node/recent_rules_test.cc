@@ -209,8 +209,8 @@ TEST(RecentRules, SaveWithoutFsyncCanLoseEpochOfNewElection) {
     protocol::Packet paused = a1.heartbeat_from(A);
     paused.header.paused = true;
     a1.receive(paused);
-    EXPECT_EQ(a1.state.written.current_epoch, 4u);
-    EXPECT_EQ(a1.state.synced.current_epoch == 4, !saves);
+    EXPECT_EQ(a1.state.written->current_epoch, 4u);
+    EXPECT_EQ(a1.state.synced->current_epoch == 4, !saves);
   }
 }
 

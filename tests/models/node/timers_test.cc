@@ -273,39 +273,44 @@ std::vector<std::uint64_t> cache_key_after(const std::function<void(Harness&)>& 
 }
 
 TEST(EnabledCacheKey, ChangesWithEveryTimerInput) {
-  const Changes changes = {[](Harness&) {},
-                           [](Harness& a) { a.record(C).pfail = true; },
-                           [](Harness& a) { a.record(C).fail = true; },
-                           [](Harness& a) { a.record(C).handshake = true; },
-                           [](Harness& a) { a.record(C).no_addr = true; },
-                           [](Harness& a) { a.record(C).no_failover = true; },
-                           [](Harness& a) { a.record(C).replica = true; },
-                           [](Harness& a) { a.record(B1).master = C; },
-                           [](Harness& a) { a.config().nodes.erase(B1); },
-                           [](Harness& a) {
-                             a.config().nodes[D] = a.record(B1);
-                             a.config().nodes.erase(B1);
-                           },
-                           [](Harness& a) { a.config().me = A1; },
-                           [](Harness& a) { a.config().owner[kAnchorB] = C; },  // B's only slot
-                           [](Harness& a) { a.state.memory.replicating_from = C; },
-                           [](Harness& a) { a.state.memory.attached.clear(); },
-                           [](Harness& a) { a.state.memory.peers[C].fail_undo_elapsed = true; },
-                           [](Harness& a) { a.state.memory.peers[C].voted_recently = true; },
-                           [](Harness& a) { a.state.memory.peers[C].migrate_target = true; },
-                           [](Harness& a) { a.state.memory.peers[C].no_link = true; },
-                           [](Harness& a) { a.state.memory.peers[C].awaits_reply = true; },
-                           [](Harness& a) { a.state.memory.peers[C].no_inbound_link = true; },
-                           [](Harness& a) { a.state.memory.peers[C].fail_reports = {B}; },
-                           [](Harness& a) { a.state.memory.pending.resize(1); }};
+  const Changes changes = {
+      [](Harness&) {},
+      [](Harness& a) { a.record(C).pfail = true; },
+      [](Harness& a) { a.record(C).fail = true; },
+      [](Harness& a) { a.record(C).handshake = true; },
+      [](Harness& a) { a.record(C).no_addr = true; },
+      [](Harness& a) { a.record(C).no_failover = true; },
+      [](Harness& a) { a.record(C).replica = true; },
+      [](Harness& a) { a.record(B1).master = C; },
+      [](Harness& a) { a.config().nodes.erase(B1); },
+      [](Harness& a) {
+        a.config().nodes[D] = a.record(B1);
+        a.config().nodes.erase(B1);
+      },
+      [](Harness& a) { a.config().me = A1; },
+      [](Harness& a) { a.config().owner[kAnchorB] = C; },  // B's only slot
+      [](Harness& a) { a.config().owner[kSlot7] = kNoNode; },
+      [](Harness& a) { a.state.memory.state_ok = false; },
+      [](Harness& a) { a.state.memory.size = 9; },
+      [](Harness& a) { a.state.memory.history.id.creator = C; },
+      [](Harness& a) { a.state.memory.rejoin_delay = RejoinDelay::after_start; },
+      [](Harness& a) { a.state.memory.replicating_from = C; },
+      [](Harness& a) { a.state.memory.attached.clear(); },
+      [](Harness& a) { a.state.memory.peers[C].fail_undo_elapsed = true; },
+      [](Harness& a) { a.state.memory.peers[C].voted_recently = true; },
+      [](Harness& a) { a.state.memory.peers[C].migrate_target = true; },
+      [](Harness& a) { a.state.memory.peers[C].no_link = true; },
+      [](Harness& a) { a.state.memory.peers[C].awaits_reply = true; },
+      [](Harness& a) { a.state.memory.peers[C].no_inbound_link = true; },
+      [](Harness& a) { a.state.memory.peers[C].fail_reports = {B}; },
+      [](Harness& a) { a.state.memory.pending.resize(1); }};
   std::set<std::vector<std::uint64_t>> distinct_keys;
   for (const auto& change : changes) distinct_keys.insert(cache_key_after(change));
   EXPECT_EQ(distinct_keys.size(), changes.size());
 }
 
 TEST(EnabledCacheKey, IsEmptyForUncacheableStates) {
-  const Changes changes = {[](Harness& a) { a.state.memory.state_ok = false; },
-                           [](Harness& a) { a.state.memory.election.scheduled = true; },
+  const Changes changes = {[](Harness& a) { a.state.memory.election.scheduled = true; },
                            [](Harness& a) { a.state.memory.election.due = true; },
                            [](Harness& a) { a.state.memory.manual.running = true; },
                            [](Harness& a) { a.state.memory.migration.emplace(); },

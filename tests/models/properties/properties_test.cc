@@ -6,6 +6,12 @@
 namespace slotlab::properties {
 namespace properties_test {
 
+void save_owner(node::NodeState& state, protocol::NodeId owner) {
+  node::DurableState file = *state.written;
+  file.owner[kSlot7] = owner;
+  state.written = file;
+}
+
 TEST_F(Properties, InitialStateSatisfiesAllButTermination) {
   for (const char* name :
        {"slot-has-owner", "one-owner", "unique-epochs", "views-agree", "no-open-slots"}) {
@@ -35,9 +41,9 @@ TEST_F(Properties, SlotHasOwnerRequiresSelfClaim) {
 TEST_F(Properties, SlotHasOwnerUsesPersistedConfigOfDownNode) {
   set(kA, Status::down);
   EXPECT_EQ(evaluate("slot-has-owner"), "holds");
-  states[0].written.owner[kSlot7] = kB;  // a restart loads this, not the in-memory view
+  save_owner(states[0], kB);  // a restart loads this, not the in-memory view
   EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
-  states[0].written.owner[kSlot7] = kA;
+  save_owner(states[0], kA);
   set(kA, Status::permanently_down);
   EXPECT_EQ(evaluate("slot-has-owner"), "slot 7 has no owner");
 }
@@ -112,9 +118,9 @@ TEST_F(Properties, ViewsAgreeRequiresOwnerToClaimSlot) {
   set_owner_in_all_views(kSlot7, kB);
   EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kB, Status::down);
-  states[1].written.owner[kSlot7] = kA;
+  save_owner(states[1], kA);
   EXPECT_EQ(evaluate("views-agree"), "slot 7: assigned to B, which does not claim it");
-  states[1].written.owner[kSlot7] = kB;
+  save_owner(states[1], kB);
   EXPECT_EQ(evaluate("views-agree"), "holds");
   set(kB, Status::permanently_down);
   EXPECT_EQ(evaluate("views-agree"), "slot 7: assigned to B, which is permanently down");
@@ -209,7 +215,9 @@ TEST_F(Properties, DuplicateKeyCountsOnlyMasters) {
   put_key(kB, "older");
   EXPECT_EQ(evaluate("duplicate-key"), "holds");
   config(kB).nodes.at(kB).replica = true;
-  states[1].written.nodes.at(kB).replica = true;
+  node::DurableState file = *states[1].written;
+  file.nodes.at(kB).replica = true;
+  states[1].written = file;
   EXPECT_NE(evaluate("duplicate-key"), "holds");
 }
 

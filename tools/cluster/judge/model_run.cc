@@ -30,7 +30,7 @@ SlotRanges list_pending_repairs(const sim::Actor& actor) {
 
 // These two must cover all that ModelRun::observe() reads; see sim::HistoryModel.
 void encode_history_summary(const sim::Actor& actor, sim::Encoder& out) {
-  const auto* const node = dynamic_cast<const node::Node*>(&actor);
+  const auto* const node = properties::cast_node(actor);
   if (node == nullptr) {
     for (const auto [first, last] : list_pending_repairs(actor))
       sim::encode(out, std::pair(first, last));
@@ -53,14 +53,16 @@ void encode_history_summary(const sim::Actor& actor, sim::Encoder& out) {
   sim::encode(out, state.keys);
 }
 
-std::string summarize(const sim::Actor& actor) {
-  sim::Encoder out;
-  encode_history_summary(actor, out);
-  return out.str();
+bool changes_summary(const sim::Actor& before, const sim::Actor& after) {
+  sim::Encoder both;
+  encode_history_summary(before, both);
+  const std::size_t size = both.view().size();
+  encode_history_summary(after, both);
+  return both.view().substr(0, size) != both.view().substr(size);
 }
 
 void encode_history_detail(const sim::Actor& actor, sim::Encoder& out) {
-  const auto* const node = dynamic_cast<const node::Node*>(&actor);
+  const auto* const node = properties::cast_node(actor);
   if (node == nullptr) return;
   const node::NodeState& state = node->state();
   sim::encode(out, std::tie(state.config.owner, state.memory.manual.offset_known));
@@ -98,11 +100,13 @@ class ModelRun::StateObserver final : public Observer {
     NodeView view{!me.replica, config.nodes.size() == 1, properties::sends_keys(state),
                   find_node(me.master), me.config_epoch};
     view.slots.resize(roles_.nodes.size());
-    for (protocol::SlotClass slot = 0; slot < roles_.slots.count(); ++slot) {
-      if (const auto owner = find_node(config.owner[slot]))
-        view.slots[*owner].push_back(roles_.slots.range(slot));
-      if (config.importing_from[slot] != protocol::kNoNode)
-        view.importing.push_back(roles_.slots.range(slot));
+    for (std::size_t run = 0; run < config.owner.runs().size(); ++run) {
+      if (const auto owner = find_node(config.owner.runs()[run].node))
+        add_slots(config.owner, run, view.slots[*owner]);
+    }
+    for (std::size_t run = 0; run < config.importing_from.runs().size(); ++run) {
+      if (config.importing_from.runs()[run].node != protocol::kNoNode)
+        add_slots(config.importing_from, run, view.importing);
     }
     for (const auto& [id, record] : config.nodes) {
       if (record.fail && find_node(id)) view.failed.insert(*find_node(id));
@@ -142,6 +146,11 @@ class ModelRun::StateObserver final : public Observer {
   }
 
  private:
+  void add_slots(const protocol::SlotMap& map, std::size_t run, SlotRanges& out) const {
+    for (protocol::SlotClass slot = map.runs()[run].first; slot < map.end_of(run); ++slot)
+      out.push_back(roles_.slots.range(slot));
+  }
+
   // An identity that a node has given up belongs to none.
   std::optional<NodeIndex> find_node(protocol::NodeId id) const {
     if (id == protocol::kNoNode) return std::nullopt;
@@ -191,7 +200,7 @@ void ModelRun::observe(const sim::SystemView& before, const sim::SystemView& aft
     if (has_fault) observe_fault(before, after, node);
     const node::NodeState &earlier = node_state(before, id), &state = node_state(after, id);
     if (&earlier == &state) continue;
-    has_changed = has_changed || summarize(before.actor(id)) != summarize(after.actor(id));
+    has_changed = has_changed || changes_summary(before.actor(id), after.actor(id));
     if (properties::is_live(before, id) && properties::is_live(after, id) &&
         !properties::is_master(earlier.config) && properties::is_master(state.config))
       recorder_.record_promotion(observer, node, !earlier.memory.manual.offset_known);
@@ -280,7 +289,7 @@ sim::HistoryModel make_history_model(const ActorRoles& roles) {
 void encode_judged_state(const sim::Actor& actor, sim::Encoder& out) {
   static const sim::Projection kService =
       properties::find_property(properties::kSlotsServed)->projection;
-  dynamic_cast<const node::Node*>(&actor) ? kService(actor, out) : actor.encode(out);
+  properties::cast_node(actor) ? kService(actor, out) : actor.encode(out);
 }
 
 }  // namespace slotlab::cluster

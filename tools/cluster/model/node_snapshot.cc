@@ -82,7 +82,7 @@ properties::NodeSnapshot SimulatedCluster::snapshot_node(
   const node::NodeState& state = model.state();
   properties::NodeSnapshot result{.name = name, .status = status(name), .in_sync = false};
   const bool is_down = result.status == sim::Status::down;
-  result.view = make_local_view(is_down ? state.written : state.config, model.settings());
+  result.view = make_local_view(is_down ? *state.written : state.config, model.settings());
   if (is_down) return result;  // Only its nodes.conf (`state.written`) remains.
   result.view->state_ok = state.memory.state_ok;
   result.sends_keys = properties::sends_keys(state);

@@ -53,7 +53,7 @@ void observe_model_node(const replay::ModelExecutor& model, sim::ActorId id, std
   }
   log.update(event, model.name(id), "state", std::move(fields));
   // A model node's nodes.conf is the configuration that it has last synced to disk.
-  const std::string file = node::format_nodes_conf(state.synced, settings);
+  const std::string file = node::format_nodes_conf(*state.synced, settings);
   const bool adds_power_loss_label = false;  // Report it as the ordinary nodes.conf.
   log.update(event, model.name(id), "file",
              replay::describe_nodes_conf(file, adds_power_loss_label, name_of));

@@ -112,7 +112,7 @@ class Shrinker {
       if (try_take(space_, state, actions[i], successors)) run.actions.push_back(actions[i]);
       if (truncates && !holds(space_, state, options_.property)) break;
     }
-    if (!(cost(run) < cost_)) return false;
+    if (!(cost(run) < cost_) || !tried_.emplace(run.actions, run.cycle_start).second) return false;
     auto part = extract_counterexample(space_, run, options_.property);
     if (!part || (options_.accept && !options_.accept(run))) return false;
     best_ = options_.accept ? std::move(run) : std::move(*part);
@@ -167,6 +167,8 @@ class Shrinker {
   Run best_;
   RunCost cost_;
   std::uint64_t replayed_events_ = 0;
+  // Many removals give the same run. One that was kept is no longer cheaper than `best_`.
+  std::set<std::pair<std::vector<Action>, std::size_t>> tried_;
 };
 
 }  // namespace

@@ -65,6 +65,7 @@ class DelayLevels::Task {
 
   void run() {
     worker_.monitor.rely_on_judge();
+    before_.resize(worker_.scheduler.stepper().tables().first_link);
     visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
     result_.visits.reserve(kWorkPerLevelTask);
     const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
@@ -84,10 +85,12 @@ class DelayLevels::Task {
 
  private:
   void take(const Choice& choice) {
-    const std::size_t count = worker_.scheduler.stepper().tables().first_link;
-    before_.assign(state_.components.data(), state_.components.data() + count);
     worker_.scheduler.take(state_, choice, path_);
-    state_.history = worker_.history.advance(state_.history, before_, state_.components);
+    if (!std::equal(before_.begin(), before_.end(), state_.components.begin())) {
+      levels_.visited_.prefetch(state_.compute_key());  // The history rarely changes.
+      state_.history = worker_.history.advance(state_.history, before_, state_.components);
+      std::copy_n(state_.components.begin(), before_.size(), before_.begin());
+    }
     delays_left_ -= choice.delays;
     ++result_.transitions;
   }
@@ -102,6 +105,7 @@ class DelayLevels::Task {
     }
     branch.needs_replay = false;
     state_ = branch.state;
+    std::copy_n(state_.components.begin(), before_.size(), before_.begin());
     path_ = branch.prefix.path;
     delays_left_ = branch.delays_left;
     take(branch.choices.back());
@@ -232,7 +236,7 @@ class DelayLevels::Task {
   std::uint32_t delays_left_ = 0;
   std::vector<Choice> choices_;
   std::size_t visits_before_recovery_ = 0;  // up to the last that has had such a choice
-  std::vector<Id> before_;  // the components before the latest event, without the links
+  std::vector<Id> before_;  // the components before the next event, without the links
 };
 
 std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {

@@ -1,7 +1,5 @@
 #include "sim/bounded/delay_scheduler.h"
 
-#include <array>
-#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -15,6 +13,14 @@ namespace {
 constexpr Duration kMaxImmediateTimer = milliseconds(10);
 // The number of replies that find_effect() follows, as in PING, PONG, UPDATE.
 constexpr int kMaxReplyDepth = 3;
+
+// Copying a choice that has just been written member by member would stall the processor.
+Choice& append_choice(std::vector<Choice>& out, Choice::Kind kind, std::uint32_t delays) {
+  Choice& choice = out.emplace_back();
+  choice.kind = kind;
+  choice.delays = delays;
+  return choice;
+}
 
 }  // namespace
 
@@ -36,10 +42,8 @@ DelayScheduler::DelayScheduler(SystemSpace& space, std::vector<ActorId> servers,
     : stepper_(*space.tables_, meter),
       links_(space.system().spec().links),
       servers_(std::move(servers)),
-      link_order_(links_.size()),
       is_server_(space.system().actor_count()),
       is_held_(links_.size()) {
-  std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
   for (const ActorId server : servers_) is_server_[index(server)] = true;
   initial_.components = space.initial().front();
   initial_.fingerprint = space.fingerprint(initial_.components);
@@ -47,23 +51,27 @@ DelayScheduler::DelayScheduler(SystemSpace& space, std::vector<ActorId> servers,
 
 void DelayScheduler::shuffle(Random& random) {
   // The result must not depend on earlier calls.
-  std::iota(link_order_.begin(), link_order_.end(), LinkId{0});
+  std::vector<LinkId> order(links_.size());
+  std::iota(order.begin(), order.end(), LinkId{0});
   std::ranges::sort(servers_);
-  shuffle_items(link_order_, random);
+  shuffle_items(order, random);
   shuffle_items(servers_, random);
-  is_shuffled_ = true;
+  link_ranks_.resize(order.size());
+  for (LinkId rank = 0; rank < order.size(); ++rank) link_ranks_[order[rank]] = rank;
 }
 
 [[gnu::noinline]] void DelayScheduler::hold_links(const std::vector<Suspension>& suspended) {
   using enum Suspension::Kind;
   held_for_ = suspended;
-  std::ranges::fill(is_held_, 0);
+  is_held_.assign(links_.size(), 0);
   for (const Suspension each : suspended) {
     if (each.kind() == link || each.kind() == parallel_links) is_held_[each.target()] = 1;
     if (each.kind() == parallel_links) is_held_[each.target() + 1] = 1;
     if (each.kind() != input && each.kind() != output) continue;
-    for (std::size_t i = 0; i < links_.size(); ++i)
-      is_held_[i] |= index(each.kind() == input ? links_[i].to : links_[i].from) == each.target();
+    const SystemTables& tables = stepper_.tables();
+    for (const LinkId id :
+         (each.kind() == input ? tables.links_into : tables.links_from)[each.target()])
+      is_held_[id] = 1;
   }
 }
 
@@ -73,8 +81,9 @@ bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const 
 
 // Whether sending the message now, or a reply to it, would change an actor. A reply may wait on an
 // empty suspended link. Sending more of them would only fill that link.
-DelayScheduler::Effect DelayScheduler::find_effect(const ScheduledState& state, LinkId link,
-                                                   Id message, int depth) {
+[[gnu::flatten]] DelayScheduler::Effect DelayScheduler::find_effect(const ScheduledState& state,
+                                                                    LinkId link, Id message,
+                                                                    int depth) {
   if (depth > kMaxReplyDepth || !stepper_.environment(state).can_enqueue[link]) return Effect::none;
   if (!is_flowing(state, link) && (depth == 0 || stepper_.has_message(state, link))) {
     return Effect::none_now;
@@ -154,22 +163,13 @@ ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, Acto
 
 // Returns the first link that can deliver a message, or kNoLink.
 LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
-  const Id* const channels = state.components.data() + stepper_.tables().first_link;
-  const std::size_t count = link_order_.size();
-  constexpr std::size_t kBlock = 8;
-  for (std::size_t first = 0; first < count; first += kBlock) {
-    // Most links are empty.
-    if (!is_shuffled_ && first + kBlock <= count) {
-      std::array<std::uint64_t, kBlock / 2> pairs{};
-      std::memcpy(pairs.data(), channels + first, sizeof(pairs));
-      if ((pairs[0] | pairs[1] | pairs[2] | pairs[3]) == 0) continue;
-    }
-    for (std::size_t i = first; i < std::min(count, first + kBlock); ++i) {
-      const LinkId link = link_order_[i];
-      if (channels[link] != 0 && is_flowing(state, link)) return link;
-    }
+  LinkId first = kNoLink;
+  for (LinkId link = 0; (link = stepper_.find_message(state, link)) != kNoLink; ++link) {
+    if (!is_flowing(state, link)) continue;
+    if (link_ranks_.empty()) return link;
+    if (first == kNoLink || link_ranks_[link] < link_ranks_[first]) first = link;
   }
-  return kNoLink;
+  return first;
 }
 
 [[gnu::flatten]] DelayScheduler::DefaultAction DelayScheduler::find_default(
@@ -180,7 +180,9 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
   }
   DefaultAction best;
   for (const ActorId server : servers_) {
-    std::vector<ScheduledTimer>& timers = stepper_.find_step_list(state, server).timers;
+    StepList& list = stepper_.find_step_list(state, server);
+    if (list.min_wait_us >= best.wait_us) continue;
+    std::vector<ScheduledTimer>& timers = list.timers;
     ScheduledTimer* const last = timers.data() + timers.size();
     ScheduledTimer* timer = timers.data();
     while ((timer = find_candidate(state, server, timer, last, best.wait_us)) != last) {
@@ -193,10 +195,9 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
 void DelayScheduler::add_external_events(const ScheduledState& state, std::uint32_t delays,
                                          std::vector<Choice>& out) {
   const auto add = [&](Action action, std::uint16_t fairness) {
-    out.push_back({.kind = Choice::Kind::external,
-                   .is_fair = fairness != kUnfair,
-                   .delays = delays,
-                   .action = action});
+    Choice& choice = append_choice(out, Choice::Kind::external, delays);
+    choice.is_fair = fairness != kUnfair;
+    choice.action = action;
   };
   for (std::size_t i = 0; i < is_server_.size(); ++i) {
     const auto actor = static_cast<ActorId>(i);
@@ -214,10 +215,9 @@ void DelayScheduler::add_external_events(const ScheduledState& state, std::uint3
   }
   for (const EnabledFault& fault : stepper_.list_faults(state)) add(fault.action, fault.fairness);
   for (const Suspension suspension : state.suspended) {
-    out.push_back({.kind = Choice::Kind::resume,
-                   .is_fair = true,
-                   .delays = delays,
-                   .suspension = suspension});
+    Choice& choice = append_choice(out, Choice::Kind::resume, delays);
+    choice.is_fair = true;
+    choice.suspension = suspension;
   }
 }
 
@@ -261,7 +261,7 @@ void DelayScheduler::add_stale_heartbeats(const ScheduledState& state, Choice ch
 
 void DelayScheduler::add_suspensions(Action action, std::vector<Choice>& out) const {
   const auto add = [&](Suspension suspension) {
-    out.push_back({.kind = Choice::Kind::suspend, .delays = 1, .suspension = suspension});
+    append_choice(out, Choice::Kind::suspend, /*delays=*/1).suspension = suspension;
   };
   if (action.kind() == ActionKind::step) {
     add({Suspension::Kind::timer, action.a(), action.b()});
@@ -283,8 +283,8 @@ void DelayScheduler::list_choices(const ScheduledState& state, std::uint32_t max
       next.wait_us > max_suspension_->us)
     next = {};
   if (next.action) {
-    Choice& choice = out.emplace_back();
-    choice.kind = is_heartbeat ? Choice::Kind::heartbeat : Choice::Kind::standard;
+    Choice& choice = append_choice(
+        out, is_heartbeat ? Choice::Kind::heartbeat : Choice::Kind::standard, /*delays=*/0);
     choice.is_fair = true;
     if (is_heartbeat) choice.link = static_cast<std::uint16_t>(next.heartbeat_link);
     choice.action = *next.action;

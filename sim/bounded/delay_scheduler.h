@@ -113,14 +113,13 @@ class DelayScheduler {
 
   Stepper stepper_;
   const std::vector<LinkSpec>& links_;
-  std::vector<ActorId> servers_;  // in scheduling order
-  std::vector<LinkId> link_order_;
+  std::vector<ActorId> servers_;       // in scheduling order
+  std::vector<LinkId> link_ranks_;     // by link, its place in the order; empty unless shuffled
   std::vector<bool> is_server_;        // by actor
   std::vector<Suspension> held_for_;   // of the last state that find_default() has scanned
   std::vector<std::uint8_t> is_held_;  // by link: one of these suspends it
   bool has_free_interruptions_ = false;
   std::optional<Duration> max_suspension_;
-  bool is_shuffled_ = false;
   ScheduledState initial_;
   GlobalState lookahead_;  // scratch
 };

@@ -129,7 +129,7 @@ std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, boo
   worker_.meter.add(model_.servers.size());  // for the heartbeats that are only examined
   if (random_.below(kPriorityChangePeriod) == 0) {
     seed_ = random_.bits();
-    std::ranges::fill(link_ranks_, 0);
+    link_ranks_.assign(link_ranks_.size(), 0);
   }
   if (favours_detection()) allows_routine = true;
   list_candidates(state);

@@ -146,6 +146,7 @@ std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state, std:
                                                std::uint64_t pass) {
   const std::uint64_t seed = mix_keys(schedule, pass);
   std::vector<std::pair<std::uint64_t, Action>> ranked;
+  ranked.reserve(stepper_.tables().links.size());
   std::optional<Action> first;
   stepper_.visit_actions(state, [&](Action action, bool is_fair) {
     if (!first) first = action;

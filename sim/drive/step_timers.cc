@@ -75,7 +75,7 @@ void StepTimers::refresh(ActorId id, Instant now) {
   const std::vector<EnabledStep>& enabled_steps = up ? world_.enabled_steps(id) : kNone;
   const std::uint64_t version = up ? world_.steps_version(id) : 0;
   if (version == timers.version) {
-    arm_taken(id, enabled_steps, now);
+    if (up) arm_taken(id, now);
   } else {
     timers.version = version;
     arm_all(id, enabled_steps, now);
@@ -84,10 +84,10 @@ void StepTimers::refresh(ActorId id, Instant now) {
 }
 
 // Fast path for an unchanged set of enabled steps, typically after sending a heartbeat.
-void StepTimers::arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now) {
+void StepTimers::arm_taken(ActorId id, Instant now) {
   Timers& timers = actors_[index(id)];
   for (const StepCode code : timers.taken) {
-    const EnabledStep* enabled = find_by(enabled_steps, &EnabledStep::code, code);
+    const EnabledStep* enabled = world_.find_step(id, code);
     if (enabled == nullptr || find(id, code) != nullptr) continue;
     if (!world_.permits_step(id, *enabled)) continue;
     arm(*timers.armed.insert(find_position(id, code), {.enabled = *enabled}), id, Duration{}, now);
@@ -99,7 +99,7 @@ void StepTimers::arm_all(ActorId id, const std::vector<EnabledStep>& enabled_ste
   old_.swap(armed);
   armed.clear();
   for (const EnabledStep& enabled : enabled_steps) {
-    if (world_.permits_step(id, enabled)) armed.push_back({enabled});
+    if (world_.permits_step(id, enabled)) armed.emplace_back().enabled = enabled;
   }
   if (world_.process(id).is_blocked()) {
     for (Timer& timer : old_) {

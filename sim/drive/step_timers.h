@@ -55,7 +55,7 @@ class StepTimers {
   // Returns the position of the step's timer in `armed`, or its insertion point.
   std::vector<Timer>::iterator find_position(ActorId id, StepCode code);
   Timer* find(ActorId id, StepCode code);
-  void arm_taken(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now);
+  void arm_taken(ActorId id, Instant now);
   void arm_all(ActorId id, const std::vector<EnabledStep>& enabled_steps, Instant now);
   void arm(Timer& timer, ActorId id, Duration min_delay, Instant now);
   void arm_at(Timer& timer, ActorId id, Instant due);

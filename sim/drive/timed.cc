@@ -280,8 +280,7 @@ class TimedDriver::Impl {
       check_round_complete();
       return std::nullopt;
     }
-    if (!options_.takes_unfair_steps &&
-        !find_by(world_.enabled_steps(id), &EnabledStep::code, code)->fair) {
+    if (!options_.takes_unfair_steps && !world_.find_step(id, code)->fair) {
       steps_.remove(id, code);
       return std::nullopt;
     }
@@ -409,7 +408,8 @@ RunResult TimedDriver::run(Duration length, const RecordOptions& record) {
 
 World::Event TimedDriver::take(Action action) { return impl_->execute(action, TraceLevel::notes); }
 
-World::Event TimedDriver::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level) {
+const World::Event& TimedDriver::call(ActorId from, ActorId to, MessagePtr message,
+                                      TraceLevel level) {
   return impl_->call(from, to, std::move(message), level);
 }
 

@@ -81,8 +81,8 @@ class TimedDriver {
   // Executes an action at the current time.
   // REQUIRES: the action is enabled.
   World::Event take(Action action);
-  // Executes World::call() at the current time.
-  World::Event call(ActorId from, ActorId to, MessagePtr message, TraceLevel level);
+  // Executes World::call() at the current time. The result is valid until the next event.
+  const World::Event& call(ActorId from, ActorId to, MessagePtr message, TraceLevel level);
   // Schedules World::call(). It waits for earlier ones, and while `to` is paused, blocked or busy.
   // It then keeps `to` busy for `work`. A crash discards it. REQUIRES: `to` has not crashed.
   void queue_call(ActorId from, ActorId to, MessagePtr message, Duration work);

@@ -95,7 +95,7 @@ class Expansion {
       const std::vector<EnabledAction>& items = tables_.actors[a].action_sets[action_set].items;
       for (Id i = 0; i < items.size(); ++i) {
         if (out_.wanted && out_.wanted->step_code() != items[i].code) continue;
-        if (!builder_.has_capacity(items[i])) continue;
+        if (!tables_.has_capacity(items[i], state_.data())) continue;
         if (items[i].path == EnabledAction::Path::unknown) {
           builder_.miss = {CacheMiss::Kind::fast_path, actor, action_set, i};
           if (!defer_miss()) return false;

@@ -5,14 +5,9 @@
 #include "sim/statespace/successor_builder.h"
 
 namespace slotlab::sim {
-namespace {
-
-constexpr std::size_t kRecentTransitions = 2048;
-
-}  // namespace
 
 Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
-    : tables_(tables), meter_(meter), actors_(tables.actors.size()), recent_(kRecentTransitions) {
+    : tables_(tables), meter_(meter), actors_(tables.actors.size()) {
   SIM_ASSERT(!tables.options.drop_inert);
 }
 
@@ -28,11 +23,6 @@ Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
     summaries.push_back({.phase = local.phase, .is_blocked = local.blocked});
     summaries.back().no_ops.fill(kUnknown);
   }
-}
-
-bool Stepper::has_capacity(const GlobalState& state, const EnabledAction& step) {
-  return SuccessorBuilder(tables_, state.components, state.fingerprint, scratch_)
-      .has_capacity(step);
 }
 
 StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
@@ -51,6 +41,7 @@ StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
     while (declared->code != step.code) ++declared;
     if (!declared->fair || !step.dropped_replies.empty()) list.has_unfair_action = true;
     if (!declared->fair) continue;
+    list.min_wait_us = std::min(list.min_wait_us, declared->delay_max.us);
     list.timers.push_back({.wait_us = declared->delay_max.us,
                            .code = step.code,
                            .link = step.required_link,
@@ -72,6 +63,7 @@ StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
     LocalSummary& summary = summarize(state, actor);
     summary.list = known->second;
     summary.timers = summary.list->timers.data();
+    summary.timer_count = static_cast<std::uint32_t>(summary.list->timers.size());
     summary.env = state.components[0];
   }
   cache.last_key = key;
@@ -104,21 +96,6 @@ bool Stepper::is_heartbeat(const GlobalState& state, ActorId actor, const Enable
          step.state == local_id(state, actor);
 }
 
-CompactTransition Stepper::compute_transition(const GlobalState& state, ActorId actor, Id input) {
-  const Id local = local_id(state, actor);
-  const std::uint64_t key = pair_key(local, input);
-  RecentTransition& recent = recent_[(IntegerHash{}(key) + index(actor)) % kRecentTransitions];
-  while (recent.key != key || recent.actor != actor) {
-    const auto* found = SystemTables::find_transition(tables_.actors[index(actor)], local, input);
-    if (found == nullptr) {
-      compute({CacheMiss::Kind::transition, actor, local, input}, state);
-    } else {
-      recent = {key, *found, actor};
-    }
-  }
-  return recent.transition;
-}
-
 bool Stepper::is_enabled(const GlobalState& state, Action action) {
   if (action.kind() == ActionKind::deliver) {
     return has_message(state, action.a()) && can_receive(state, action.a());
@@ -142,11 +119,19 @@ bool Stepper::build(SuccessorBuilder& builder, const GlobalState& state, Action 
   return builder.step(actor, step, tables_.find_dropped_reply_env(step, state.components));
 }
 
+// A scheduler will next read the timers and the transitions of an actor that has changed.
 void Stepper::prefetch(ActorId actor, Id local) const {
+  const auto load = [](const void* first, std::size_t bytes) {
+    constexpr std::size_t kLine = 64;
+    for (std::size_t at = 0; first != nullptr && at < bytes; at += kLine)
+      __builtin_prefetch(static_cast<const char*>(first) + at);
+  };
+  load(tables_.actors[index(actor)].rows[local].slots().data(),
+       TransitionRow::kMinSlots * sizeof(CompactTransition));
   const std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
-  if (local >= summaries.size() || summaries[local].timers == nullptr) return;
-  __builtin_prefetch(summaries[local].list);
-  __builtin_prefetch(summaries[local].timers);
+  if (local >= summaries.size()) return;
+  load(summaries[local].list, sizeof(StepList));
+  load(summaries[local].timers, summaries[local].timer_count * sizeof(ScheduledTimer));
 }
 
 // Most events are heartbeats on an empty link, or deliveries without outputs. These two functions
@@ -155,12 +140,10 @@ bool Stepper::try_heartbeat(GlobalState& state, ActorId actor, StepCode code) {
   const auto* timer = find_by(find_step_list(state, actor).timers, &ScheduledTimer::code, code);
   if (!timer || timer->heartbeat == kUnknown) return false;
   Id& channel = state.components[tables_.link_component(timer->link)];
-  const std::vector<SingletonChannel>& singletons = tables_.links[timer->link].singletons;
-  if (channel != 0 || timer->heartbeat >= singletons.size()) return false;
-  const SingletonChannel next = singletons[timer->heartbeat];
-  if (next.channel == kUnknown) return false;
-  channel = next.channel;
-  state.fingerprint ^= next.delta;
+  const SingletonChannel* const next = tables_.find_singleton(timer->link, timer->heartbeat);
+  if (channel != 0 || next == nullptr) return false;
+  channel = next->channel;
+  state.fingerprint ^= next->delta;
   return true;
 }
 
@@ -169,11 +152,14 @@ bool Stepper::try_silent_delivery(GlobalState& state, LinkId link) {
   const ChannelState& channel = tables_.links[link].channel_states[channel_id];
   const ActorId receiver = tables_.receivers[link];
   const CompactTransition transition = compute_transition(state, receiver, channel.head);
-  prefetch(receiver, transition.state);
   if (transition.outputs != kUnknown) return false;
   channel_id = channel.popped;
-  state.components[tables_.state_component(receiver)] = transition.state;
-  state.fingerprint ^= channel.delta ^ transition.delta;
+  state.fingerprint ^= channel.delta;
+  const std::size_t component = tables_.state_component(receiver);
+  const Id before = std::exchange(state.components[component], transition.state);
+  if (before == transition.state) return true;
+  state.fingerprint ^= tables_.compute_delta(component, before, transition.state);
+  prefetch(receiver, transition.state);
   return true;
 }
 
@@ -191,8 +177,11 @@ bool Stepper::try_silent_delivery(GlobalState& state, LinkId link) {
     if (build(builder, state, action) && builder.finish(action, kUnfair)) break;
     compute(builder.miss, state);
   }
-  for (const ComponentChange& change : scratch_.changes)
+  for (const ComponentChange& change : scratch_.changes) {
     state.components[change.component] = change.value;
+    if (change.component > 0 && change.component < tables_.first_link)
+      prefetch(static_cast<ActorId>(change.component - 1), change.value);
+  }
   state.fingerprint = scratch_.entries[0].fingerprint;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <cstring>
 #include <deque>
 #include <span>
 #include <vector>
@@ -39,6 +40,7 @@ struct ScheduledTimer {
 struct StepList {
   std::span<const EnabledAction> steps = {};
   std::vector<ScheduledTimer> timers = {};  // the fair ones, in the same order
+  std::uint64_t min_wait_us = UINT64_MAX;   // of these
   bool has_unfair_action = false;           // an unfair step, or one whose reply can be dropped
 };
 
@@ -70,14 +72,29 @@ class Stepper {
     return !summarize(state, receiver).is_blocked ||
            !tables_.is_blocked_on_link(receiver, local_id(state, receiver), link);
   }
-  bool has_capacity(const GlobalState& state, const EnabledAction& step);
+  bool has_capacity(const GlobalState& state, const EnabledAction& step) const {
+    return tables_.has_capacity(step, state.components.data());
+  }
+  // Returns the first link from `link` on that has a message, or kNoLink.
+  [[gnu::flatten]] LinkId find_message(const GlobalState& state, LinkId link) const {
+    const Id* const channels = state.components.data() + tables_.first_link;
+    const std::size_t end = tables_.receivers.size();
+    const auto read_pair = [&](LinkId first) {
+      std::uint64_t both = 0;
+      std::memcpy(&both, channels + first, sizeof(both));
+      return both;
+    };
+    for (; link + 8 <= end; link += 8) {  // Most are empty.
+      if (read_pair(link) | read_pair(link + 2) | read_pair(link + 4) | read_pair(link + 6)) break;
+    }
+    while (link < end && channels[link] == 0) ++link;
+    return link < end ? link : kNoLink;
+  }
 
   // Calls visit(action) for each link that can deliver a message, in their order.
   void visit_deliveries(const GlobalState& state, const auto& visit) const {
-    const Id* const channels = state.components.data() + tables_.first_link;
-    for (LinkId link = 0, end = static_cast<LinkId>(tables_.links.size()); link < end; ++link) {
-      if (channels[link] != 0 && can_receive(state, link))
-        visit(Action::make(ActionKind::deliver, link));
+    for (LinkId link = 0; (link = find_message(state, link)) != kNoLink; ++link) {
+      if (can_receive(state, link)) visit(Action::make(ActionKind::deliver, link));
     }
   }
   // Calls visit(action, is_fair) for each enabled action, in the order of Space::expand().
@@ -116,7 +133,13 @@ class Stepper {
   // Whether the step's only effect is to enqueue `step.message` on `step.send`.
   // REQUIRES: `step` is an element of list_steps(state, actor).
   bool is_heartbeat(const GlobalState& state, ActorId actor, const EnabledAction& step);
-  CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input);
+  CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input) {
+    const Id local = local_id(state, actor);
+    const CompactTransition* found = nullptr;
+    while (!(found = tables_.find_transition(actor, local, input)))
+      compute({CacheMiss::Kind::transition, actor, local, input}, state);
+    return *found;
+  }
   // Remembers that `input` from `sender` causes no change and no output in the local state of
   // `actor`. This may displace another such input.
   void record_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) {
@@ -141,6 +164,7 @@ class Stepper {
     const ScheduledTimer* timers = nullptr;  // of `list`, for prefetching
     Id env = kUnknown;                       // of `list`
     std::uint32_t phase = 0;
+    std::uint32_t timer_count = 0;
     bool is_blocked = false;
     std::array<Id, kNoOps> no_ops = {};  // by sender, modulo the size; see record_no_op()
   };
@@ -150,11 +174,6 @@ class Stepper {
     boost::unordered_flat_map<std::uint64_t, StepList*, IntegerHash> lists;
     std::uint64_t last_key = UINT64_MAX;
     StepList* last_list = nullptr;
-  };
-  struct RecentTransition {
-    std::uint64_t key = UINT64_MAX;  // (local state, input)
-    CompactTransition transition;
-    ActorId actor = kNoActor;
   };
 
   // The reference is valid until the next call.
@@ -180,7 +199,6 @@ class Stepper {
   Successors scratch_;
   std::vector<ActorCache> actors_;
   std::deque<StepList> step_lists_;
-  std::vector<RecentTransition> recent_;  // direct-mapped
 };
 
 }  // namespace slotlab::sim

@@ -6,9 +6,8 @@ bool SuccessorBuilder::push(LinkId link, Id input) {
   const std::size_t component = tables_.link_component(link);
   const Id channel = get(component);
   const LinkTable& table = tables_.links[link];
-  if (channel == 0 && input < table.singletons.size() &&
-      table.singletons[input].channel != kUnknown) {
-    set(component, table.singletons[input].channel, table.singletons[input].delta);
+  if (const SingletonChannel* next = channel == 0 ? tables_.find_singleton(link, input) : nullptr) {
+    set(component, next->channel, next->delta);
     return true;
   }
   const auto found = table.pushed.find(pair_key(channel, input));
@@ -31,18 +30,6 @@ bool SuccessorBuilder::fault(const EnabledFault& item) {
     if (!apply(actor, input, no_loss)) return false;
   }
   return true;
-}
-
-bool SuccessorBuilder::has_capacity(const EnabledAction& item) const {
-  if (item.required_link == kNoLink) return true;
-  const ChannelState& queued =
-      tables_.links[item.required_link]
-          .channel_states[state_[tables_.link_component(item.required_link)]];
-  const LinkSpec& link = tables_.system.spec().links[item.required_link];
-  if (queued.in_flight < link.max_in_flight && queued.size < link.capacity) return true;
-  std::atomic<bool>& hit = tables_.bound_hit[tables_.bound_hit.size() - 2];
-  if (!hit.load(std::memory_order_relaxed)) hit.store(true, std::memory_order_relaxed);
-  return false;
 }
 
 // Only links that changed or whose receiver changed can hold newly inert messages.

@@ -32,7 +32,8 @@ class SuccessorBuilder {
     if (transition == nullptr) return false;
     set_new(from, channel.popped, channel.delta);
     if (transition->state != state_[component])
-      set_new(component, transition->state, transition->delta);
+      set_new(component, transition->state,
+              tables_.compute_delta(component, state_[component], transition->state));
     if (transition->outputs == kUnknown) return true;
     Loss no_loss;
     return apply_outputs(receiver, *transition, no_loss);
@@ -55,8 +56,6 @@ class SuccessorBuilder {
     return apply(actor, item.input, loss);
   }
   bool fault(const EnabledFault& item);
-  // Returns true if the step's link, if any, can take a message. Otherwise flags the bound as hit.
-  bool has_capacity(const EnabledAction& item) const;
   // Drops messages that have become inert and appends the successor.
   bool finish(Action action, std::uint16_t fairness) {
     if (tables_.options.drop_inert && !drop_inert()) return false;
@@ -107,8 +106,7 @@ class SuccessorBuilder {
     set_new(component, value, delta);
   }
   void set(std::size_t component, std::uint32_t value) {
-    const Fingerprint* const hashes = tables_.component_hashes[component].data();
-    set(component, value, hashes[get(component)] ^ hashes[value]);
+    set(component, value, tables_.compute_delta(component, get(component), value));
   }
   // REQUIRES: this successor has not changed the component yet.
   void set_new(std::size_t component, std::uint32_t value, Fingerprint delta) {
@@ -122,13 +120,13 @@ class SuccessorBuilder {
     const Id state = get(component);
     const CompactTransition* const transition = find_transition(actor, state, input);
     if (transition == nullptr) return false;
-    if (transition->state != state) set(component, transition->state, transition->delta);
+    if (transition->state != state)
+      set(component, transition->state, tables_.compute_delta(component, state, transition->state));
     return transition->outputs == kUnknown || apply_outputs(actor, *transition, loss);
   }
   const CompactTransition* find_transition(ActorId actor, Id state, Id input) {
     ++lookups;
-    const CompactTransition* const found =
-        SystemTables::find_transition(tables_.actors[index(actor)], state, input);
+    const CompactTransition* const found = tables_.find_transition(actor, state, input);
     if (found == nullptr) miss = {CacheMiss::Kind::transition, actor, state, input};
     return found;
   }

@@ -190,9 +190,9 @@ std::uint64_t SystemSpace::memory_bytes() const {
   const std::shared_lock lock(tables.mutex);
   std::uint64_t sum = tables.cache.memory_bytes() + 20 * tables.checks.size();
   for (const ActorTable& table : tables.actors) {
-    for (const auto& transitions : table.dense)
-      sum += sizeof(CompactTransition) * transitions.capacity() + 64;
-    sum += 40 * table.sparse.size() + 64 * table.outputs.size() + 20 * table.action_set_ids.size() +
+    for (const TransitionRow& row : table.rows)
+      sum += sizeof(CompactTransition) * row.slots().size() + 64;
+    sum += 64 * table.outputs.size() + 20 * table.action_set_ids.size() +
            120 * table.action_sets.size();
   }
   for (const LinkTable& table : tables.links) {

@@ -2,7 +2,6 @@
 #include "sim/statespace/system_tables.h"
 
 #include <cstring>
-#include <optional>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -33,6 +32,7 @@ SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Prop
       actors(system.actor_count()),
       links(system.link_count()),
       links_into(system.actor_count()),
+      links_from(system.actor_count()),
       bound_hit(system.bounds().size()),
       inert(system.actor_count(),
             [this](ActorId actor, Id state, Id input) { return is_no_op(actor, state, input); }) {
@@ -41,6 +41,7 @@ SystemTables::SystemTables(std::shared_ptr<const System> model, std::vector<Prop
     const LinkSpec& link = system.spec().links[id];
     component_hashes[link_component(id)].push_back(hash_component(link_component(id), {}));
     links_into[index(link.to)].push_back(id);
+    links_from[index(link.from)].push_back(id);
     receivers.push_back(link.to);
   }
   for (const FaultRule& rule : system.spec().faults) {
@@ -55,7 +56,7 @@ Id SystemTables::register_state(ActorId actor, Id state) {
   std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];
   if (hashes.size() <= state) {
     hashes.resize(state + 1);
-    table.dense.resize(state + 1);
+    table.rows.resize(state + 1);
     table.dense_action_sets.resize(state + 1);
   }
   if (hashes[state] != 0) return state;
@@ -130,7 +131,7 @@ std::uint16_t SystemTables::intern_fairness_class(Action action) {
 
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
-  if (find_transition(table, state, input) != nullptr) return;
+  if (find_transition(actor, state, input) != nullptr) return;
   LocalTransition transition = cache.compute_transition(actor, state, input);
   ++computed;
   register_state(actor, transition.state);
@@ -138,25 +139,17 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   if (options.drop_inert && cache.input(actor, input).kind != ActorInput::Kind::crash) {
     inert.add_edge(actor, state, transition.state);
   }
-  const std::vector<Fingerprint>& hashes = component_hashes[state_component(actor)];
-  CompactTransition compact{.state = transition.state,
-                            .delta = hashes[state] ^ hashes[transition.state]};
+  CompactTransition compact{.input = input, .state = transition.state};
   if (!transition.outputs.empty()) {
     compact.outputs = static_cast<Id>(table.outputs.size());
     table.outputs.push_back(std::move(transition.outputs));
   }
-  if (input < kDenseInputs) {
-    std::vector<CompactTransition>& dense = table.dense[state];
-    if (dense.size() <= input) dense.resize(input + 1);
-    dense[input] = compact;
-  } else {
-    table.sparse.emplace(pair_key(state, input), compact);
-  }
+  table.rows[state].add(compact);
 }
 
 bool SystemTables::is_no_op(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
-  if (const CompactTransition* const cached = find_transition(table, state, input)) {
+  if (const CompactTransition* const cached = find_transition(actor, state, input)) {
     return cached->state == state && cached->outputs == kUnknown;
   }
   const auto [it, inserted] = table.no_ops.try_emplace(pair_key(state, input), 0);
@@ -176,10 +169,11 @@ Id SystemTables::find_enabled_actions(Id env, ActorId actor, Id state) const {
 // A window on the caller's phase is evaluated here, because the action set is keyed by the caller's
 // local state. A window on another actor's phase is evaluated during expansion.
 std::vector<DroppedReply> SystemTables::list_dropped_replies(ActorId caller, std::uint32_t phase,
-                                                             const Environment& after) {
+                                                             Id next_env) {
   std::vector<DroppedReply> variants;
   for (std::size_t rule = 0; rule < system.spec().faults.size(); ++rule) {
     const FaultRule& r = system.spec().faults[rule];
+    const Environment& after = environments[next_env].environment;
     if (!system.drops_replies_to(caller, rule) || after.faults_used[rule] >= r.max_count) continue;
     const bool is_foreign_window = r.window && r.window->actor != caller;
     if (r.window && !is_foreign_window && !r.window->contains(phase)) continue;
@@ -205,7 +199,6 @@ Id SystemTables::find_dropped_reply_env(const EnabledAction& step,
 
 void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
   if (find_enabled_actions(env, actor, state) != kUnknown) return;
-  const Environment environment = environments[env].environment;
   const LocalState& local = cache.state(actor, state);
   std::vector<EnabledAction> action_set;
   action_set.reserve(local.steps.size());
@@ -213,6 +206,7 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
   const std::vector<StepBudget>& budgets = system.spec().step_budgets;
   for (std::size_t i = 0; i < local.steps.size(); ++i) {
     const EnabledStep& step = local.steps[i];
+    const Environment& environment = environments[env].environment;  // until the next intern()
     if (step.budget < budgets.size() &&
         environment.steps_used[step.budget] >= budgets[step.budget].max_count) {
       bound_hit[rules + step.budget] = true;
@@ -223,15 +217,15 @@ void SystemTables::compute_enabled_actions(Id env, ActorId actor, Id state) {
       item.required_link = system.link(actor, step.peer, step.stream);
       if (item.required_link == kNoLink) continue;
     }
-    std::optional<Environment> after;
     if (step.budget != kNoBudget) {
-      ++after.emplace(environment).steps_used[step.budget];
-      item.env = intern(*after);
+      Environment after = environment;
+      ++after.steps_used[step.budget];
+      item.env = intern(after);
     }
     if (step.guard == Guard::reachable)
-      item.dropped_replies = list_dropped_replies(actor, local.phase, after ? *after : environment);
+      item.dropped_replies = list_dropped_replies(actor, local.phase, item.env);
     if (step.fair) item.fairness = intern_fairness_class(make_step_action(actor, step.code));
-    action_set.push_back(item);
+    action_set.push_back(std::move(item));
   }
   ActorTable& table = actors[index(actor)];
   const auto id = static_cast<Id>(table.action_sets.size());
@@ -250,10 +244,10 @@ void SystemTables::compute_fast_path(ActorId actor, Id action_set_id, Id item) {
   EnabledActions& action_set = table.action_sets[action_set_id];
   EnabledAction& step = action_set.items[item];
   compute_transition(actor, action_set.state, step.input);
-  const CompactTransition& transition = *find_transition(table, action_set.state, step.input);
+  const CompactTransition& transition = *find_transition(actor, action_set.state, step.input);
   step.state = transition.state;
-  step.delta =
-      transition.delta ^ component_hashes[0][action_set.env] ^ component_hashes[0][step.env];
+  step.delta = compute_delta(state_component(actor), action_set.state, step.state) ^
+               compute_delta(0, action_set.env, step.env);
   step.path =
       step.dropped_replies.empty() ? EnabledAction::Path::fast : EnabledAction::Path::general;
   if (transition.outputs == kUnknown) return;
@@ -323,13 +317,14 @@ Id SystemTables::enqueue(LinkId link, Id channel, Id input) {
 }
 
 void SystemTables::compute_push(LinkId link, Id channel, Id input) {
-  LinkTable& table = links[link];
   const Id result = enqueue(link, channel, input);
-  table.pushed.emplace(pair_key(channel, input), result);
-  if (channel != 0) return;
-  const std::vector<Fingerprint>& hashes = component_hashes[link_component(link)];
-  if (table.singletons.size() <= input) table.singletons.resize(input + 1);
-  table.singletons[input] = {result, hashes[0] ^ hashes[result]};
+  if (channel != 0) {
+    links[link].pushed.emplace(pair_key(channel, input), result);
+    return;
+  }
+  std::vector<SingletonChannel>& singletons = actors[index(receivers[link])].singletons;
+  if (singletons.size() <= input) singletons.resize(input + 1);
+  singletons[input] = {result, compute_delta(link_component(link), 0, result)};
 }
 
 void SystemTables::compute_filter(LinkId link, Id channel, Id state) {

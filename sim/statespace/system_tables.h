@@ -1,6 +1,6 @@
 // Lookup tables for state expansion, private to SystemSpace and sim/bounded.
 //
-//   CompactTransition  the result of one input in one local state
+//   TransitionRow      the results of the inputs in one local state
 //   ChannelState       the messages queued on a link, oldest first
 //   EnabledActions     the steps enabled in a local state, given the active faults and budgets
 //
@@ -20,19 +20,12 @@
 #include "sim/statespace/inert.h"
 #include "sim/statespace/system_space.h"
 #include "sim/statespace/transition_cache.h"
+#include "sim/statespace/transition_row.h"
 
 namespace slotlab::sim {
 
-// Environment and input Ids below these limits index arrays; larger Ids use hash maps.
+// Environment Ids below this limit index arrays; larger Ids use hash maps.
 inline constexpr Id kDenseEnvironments = 64;
-inline constexpr Id kDenseInputs = 128;
-
-// A LocalTransition in the fixed-size form used during expansion.
-struct CompactTransition {
-  Id state = kUnknown;    // next local state; kUnknown if not computed yet
-  Id outputs = kUnknown;  // index into ActorTable::outputs; kUnknown if there are none
-  Fingerprint delta = 0;  // XORed into the fingerprint
-};
 
 struct ChannelState {
   Id head = kUnknown;           // items.front()
@@ -88,12 +81,10 @@ struct EnabledFault {
 };
 
 struct ActorTable {
-  std::size_t states = 0;  // number of registered local states
-  // dense[state][input] holds the transitions for inputs below kDenseInputs. A dense table of all
-  // (state, input) pairs would be too large.
-  std::vector<std::vector<CompactTransition>> dense;
-  boost::unordered_flat_map<std::uint64_t, CompactTransition, IntegerHash> sparse;  // the others
+  std::size_t states = 0;           // number of registered local states
+  std::vector<TransitionRow> rows;  // by local state
   std::vector<std::vector<InternedOutput>> outputs;
+  std::vector<SingletonChannel> singletons;        // by input, of which each has only one link
   std::vector<std::vector<Id>> dense_action_sets;  // [state][environment] -> index or kUnknown
   IdMap action_set_ids;  // (environment, state) -> index, from kDenseEnvironments upwards
   std::vector<EnabledActions> action_sets;
@@ -103,8 +94,7 @@ struct ActorTable {
 struct LinkTable {
   std::vector<ChannelState> channel_states{ChannelState{}};  // Id 0 is the empty channel
   std::map<std::vector<Id>, Id> channel_ids{{{}, 0}};
-  IdMap pushed;                              // (channel, input) -> channel
-  std::vector<SingletonChannel> singletons;  // by input
+  IdMap pushed;    // (channel, input) -> channel
   IdMap filtered;  // (channel, receiver state) -> channel without inert messages
 };
 
@@ -142,8 +132,7 @@ struct SystemTables {
   void compute(const CacheMiss& miss, std::span<const std::uint32_t> state);
   void compute_transition(ActorId actor, Id state, Id input);
   void compute_enabled_actions(Id env, ActorId actor, Id state);
-  std::vector<DroppedReply> list_dropped_replies(ActorId caller, std::uint32_t phase,
-                                                 const Environment& after);
+  std::vector<DroppedReply> list_dropped_replies(ActorId caller, std::uint32_t phase, Id next_env);
   void compute_fast_path(ActorId actor, Id action_set, Id item);
   void compute_faults(std::span<const std::uint32_t> state);
   // Returns the channel state after appending `input`, subject to coalescing and capacity.
@@ -158,15 +147,28 @@ struct SystemTables {
   std::uint64_t fault_key(std::span<const std::uint32_t> state) const;
   std::uint64_t check_key(std::span<const std::uint32_t> state) const;
   // Returns the transition for (state, input), or null if it is not computed yet.
-  static const CompactTransition* find_transition(const ActorTable& table, Id state, Id input) {
-    if (input < kDenseInputs) {
-      const std::vector<CompactTransition>& transitions = table.dense[state];
-      return input < transitions.size() && transitions[input].state != kUnknown
-                 ? &transitions[input]
-                 : nullptr;
-    }
-    const auto found = table.sparse.find(pair_key(state, input));
-    return found == table.sparse.end() ? nullptr : &found->second;
+  const CompactTransition* find_transition(ActorId actor, Id state, Id input) const {
+    return actors[index(actor)].rows[state].find(input);
+  }
+  // Returns the result of pushing `input` onto the empty link, or null if it is not computed yet.
+  const SingletonChannel* find_singleton(LinkId link, Id input) const {
+    const std::vector<SingletonChannel>& known = actors[index(receivers[link])].singletons;
+    return input < known.size() && known[input].channel != kUnknown ? &known[input] : nullptr;
+  }
+  // Returns what is XORed into the fingerprint if a component changes its value.
+  Fingerprint compute_delta(std::size_t component, Id from, Id to) const {
+    return component_hashes[component][from] ^ component_hashes[component][to];
+  }
+  // Returns true if the step's link, if any, can take a message. Otherwise flags the bound as hit.
+  bool has_capacity(const EnabledAction& step, const Id* state) const {
+    const LinkId link = step.required_link;
+    if (link == kNoLink) return true;
+    const ChannelState& queued = links[link].channel_states[state[link_component(link)]];
+    const LinkSpec& spec = system.spec().links[link];
+    if (queued.in_flight < spec.max_in_flight && queued.size < spec.capacity) return true;
+    std::atomic<bool>& hit = bound_hit[bound_hit.size() - 2];
+    if (!hit.load(std::memory_order_relaxed)) hit.store(true, std::memory_order_relaxed);
+    return false;
   }
   // Serializes a miss so that another MPI rank can compute the same entry (Successors::missing).
   std::string encode_miss(const CacheMiss& miss, std::span<const std::uint32_t> state) const;
@@ -200,7 +202,7 @@ struct SystemTables {
   std::vector<ActorId> fault_dependencies;  // actors whose local state affects the enabled faults
   boost::unordered_flat_map<std::uint64_t, PropertyBits, IntegerHash> checks;
   boost::unordered_flat_map<std::uint64_t, std::uint16_t, IntegerHash> fairness_ids;  // by action
-  std::vector<std::vector<LinkId>> links_into;                                        // by actor
+  std::vector<std::vector<LinkId>> links_into, links_from;                            // by actor
   std::vector<ActorId> receivers;                                                     // by link
   mutable std::vector<std::atomic<bool>> bound_hit;
   InertMessages inert;

@@ -21,7 +21,9 @@ Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
                               std::string bytes) {
   PerActor& table = actors_[index(actor)];
   LocalState state;
-  value->enabled_steps(state.steps);
+  steps_.clear();
+  value->enabled_steps(steps_);
+  state.steps = steps_;
   state.step_inputs.reserve(state.steps.size());
   for (const EnabledStep& step : state.steps) {
     state.step_inputs.push_back(intern(actor, {ActorInput::Kind::step, step.code, kUnknown}));
@@ -111,11 +113,12 @@ Id TransitionCache::compute_next_state(ActorId actor, Id state, Id input, Effect
 }
 
 LocalTransition TransitionCache::compute_transition(ActorId actor, Id state, Id input) {
-  Effects effects(/*record_notes=*/false);
-  LocalTransition transition{.state = compute_next_state(actor, state, input, effects),
+  effects_.clear();
+  LocalTransition transition{.state = compute_next_state(actor, state, input, effects_),
                              .outputs = {}};
+  transition.outputs.reserve(effects_.outputs.size());
   const auto self = static_cast<std::uint32_t>(index(actor));
-  for (const Output& output : effects.outputs) {
+  for (const Output& output : effects_.outputs) {
     if (output.to == kNoActor) continue;
     InternedOutput interned{.kind = output.kind, .to = output.to};
     if (output.kind == Output::Kind::send) {

@@ -112,7 +112,10 @@ class TransitionCache {
   std::vector<PerActor> actors_;
   std::vector<MessagePtr> messages_;
   BytesMap message_ids_;
-  Encoder encoder_;  // scratch
+  // Scratch.
+  Encoder encoder_;
+  Effects effects_{/*record_notes=*/false};
+  std::vector<EnabledStep> steps_;
 };
 
 }  // namespace slotlab::sim

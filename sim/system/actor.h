@@ -131,6 +131,11 @@ class Effects {
   void note(std::string_view pattern, const auto&... args) {
     if (wants_notes) notes.push_back(make_note(pattern, {NoteArg(args)...}));
   }
+  void clear() {  // keeps the memory
+    outputs.clear();
+    rearmed.clear();
+    notes.clear();
+  }
 
   std::vector<Output> outputs;
   std::vector<StepCode> rearmed;

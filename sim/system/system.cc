@@ -10,8 +10,8 @@ namespace slotlab::sim {
 
 namespace {
 
-void require_in_spec(bool condition, const std::string& message) {
-  if (!condition) throw std::invalid_argument("system: " + message);
+void require_in_spec(bool condition, const char* message) {
+  if (!condition) throw std::invalid_argument(std::string("system: ") + message);
 }
 
 // Pluralizes the noun before the first preposition: "crash of B" becomes "crashes of B".

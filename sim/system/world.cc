@@ -71,6 +71,14 @@ const std::vector<EnabledStep>& World::enabled_steps(ActorId id) const {
   return cached.list;
 }
 
+const EnabledStep* World::find_step(ActorId id, StepCode code) const {
+  const std::vector<EnabledStep>& list = enabled_steps(id);
+  std::size_t& at = enabled_steps_[index(id)].last_found;
+  if (at >= list.size() || list[at].code != code)
+    at = find_index(list, code, &EnabledStep::code).value_or(list.size());
+  return at < list.size() ? &list[at] : nullptr;
+}
+
 std::uint64_t World::steps_version(ActorId id) const {
   enabled_steps(id);
   return enabled_steps_[index(id)].version;
@@ -86,9 +94,10 @@ std::optional<std::size_t> World::find_drop_reply_rule(ActorId caller) const {
   return std::nullopt;
 }
 
-bool World::permits_step(ActorId id, EnabledStep step) const {
-  if (step.guard == Guard::silent && is_silent(step.peer)) step.guard = Guard::none;
-  return system_->permits_step(environment_, id, step);
+bool World::permits_step(ActorId id, const EnabledStep& step) const {
+  if (step.guard != Guard::silent || !is_silent(step.peer))
+    return system_->permits_step(environment_, id, step);
+  return system_->permits_step(environment_, id, {.budget = step.budget});
 }
 
 void World::append_steps(ActorId id, std::vector<Action>& out) const {
@@ -106,7 +115,7 @@ void World::append_steps(ActorId id, std::vector<Action>& out) const {
 // With `drop_reply`, also requires that an active rule can drop the reply to the step's call.
 bool World::is_step_enabled(ActorId id, StepCode code, bool drop_reply) const {
   if (!system_->is_up(environment_, id)) return false;
-  const EnabledStep* enabled = find_by(enabled_steps(id), &EnabledStep::code, code);
+  const EnabledStep* enabled = find_step(id, code);
   if (!enabled || !permits_step(id, *enabled)) return false;
   if (!has_capacity(id, *enabled)) return false;
   if (!drop_reply) return true;
@@ -200,25 +209,21 @@ class World::Host {
   Host(World& world, Event& event, TraceLevel level)
       : world_(world), event_(event), record_notes_(level >= TraceLevel::notes) {}
 
-  Effects effects() {
-    if (record_notes_ || world_.spare_effects_.empty()) return Effects(record_notes_);
-    Effects spare = std::move(world_.spare_effects_.back());
-    world_.spare_effects_.pop_back();
-    return spare;
+  // Returns empty effects for a further handler of the event.
+  Effects& effects() {
+    if (handlers_ == world_.effects_.size()) world_.effects_.push_back(std::make_unique<Effects>());
+    Effects& unused = *world_.effects_[handlers_++];
+    unused.clear();
+    unused.wants_notes = record_notes_;
+    return unused;
   }
 
   using Loss = ReplyLoss<Output>;
-  // Takes the memory of `effects` for a later handler.
-  bool apply_effects(ActorId id, Effects& effects, Loss& loss) {
+  bool apply_effects(ActorId id, const Effects& effects, Loss& loss) {
     event_.touched.push_back(id);
     for (const StepCode code : effects.rearmed) event_.rearmed.emplace_back(id, code);
     record_notes(id, effects);
-    const bool is_complete = dispatch_outputs(*this, id, effects.outputs, loss);
-    effects.outputs.clear();
-    effects.rearmed.clear();
-    effects.notes.clear();
-    if (!record_notes_) world_.spare_effects_.push_back(std::move(effects));
-    return is_complete;
+    return dispatch_outputs(*this, id, effects.outputs, loss);
   }
 
   void record_notes(ActorId id, const Effects& effects) {
@@ -263,12 +268,12 @@ class World::Host {
       const std::string& caller = world_.system().name(output.to);
       if (!text.empty()) event_.replies.push_back({output.to, output.message, caller, text});
     }
-    Effects effects = this->effects();
+    Effects& effects = this->effects();
     to.receive(from, output.stream, *output.message, effects);
     return apply_effects(output.to, effects, loss);
   }
   bool fail_call(ActorId caller, const Output& call, Loss& loss) {
-    Effects effects = this->effects();
+    Effects& effects = this->effects();
     world_.mutable_process(caller).on_call_failed(call.to, *call.message, effects);
     return apply_effects(caller, effects, loss);
   }
@@ -277,6 +282,7 @@ class World::Host {
   World& world_;
   Event& event_;
   bool record_notes_;
+  std::size_t handlers_ = 0;
 };
 
 void World::execute_fault(Action action, Event& event, Host& host) {
@@ -286,7 +292,7 @@ void World::execute_fault(Action action, Event& event, Host& host) {
     links_[id].keep_first(0);
   }
   for (const ActorId crashed : effect.crashed) {
-    Effects effects = host.effects();
+    Effects& effects = host.effects();
     mutable_process(crashed).crash(effect.crash, effects);
     host.record_notes(crashed, effects);
     event.touched.push_back(crashed);
@@ -297,14 +303,14 @@ void World::execute_fault(Action action, Event& event, Host& host) {
   }
   if (effect.resumed != kNoActor) mutable_process(effect.resumed).resume();
   if (effect.called != kNoActor) {
-    Effects effects = host.effects();
+    Effects& effects = host.effects();
     Host::Loss no_loss;
     const Message& request = *system_->spec().faults[action.rule()].request;
     mutable_process(effect.called).receive(kNoActor, /*stream=*/0, request, effects);
     host.apply_effects(effect.called, effects, no_loss);
   }
   if (effect.restarted != kNoActor) {
-    Effects effects = host.effects();
+    Effects& effects = host.effects();
     Host::Loss no_loss;
     mutable_process(effect.restarted).restart(effects);
     host.apply_effects(effect.restarted, effects, no_loss);
@@ -326,7 +332,7 @@ void World::take(Action action, TraceLevel level, Event& event) {
   if (level == TraceLevel::local_views) before = collect_local_views(*this);
   Host host(*this, event, level);
   Host::Loss loss{.pending = action.kind() == ActionKind::drop_reply};
-  Effects effects = host.effects();
+  Effects& effects = host.effects();
   switch (action.kind()) {
     case ActionKind::deliver: {
       const LinkSpec& link = system_->spec().links[action.a()];
@@ -361,7 +367,7 @@ World::Event World::call(ActorId from, ActorId to, MessagePtr message, TraceLeve
 
 void World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level, Event& event) {
   Host host(*this, event, level);
-  Effects effects = host.effects();
+  Effects& effects = host.effects();
   effects.call(to, std::move(message));
   Host::Loss no_loss;
   host.apply_effects(from, effects, no_loss);
@@ -369,7 +375,7 @@ void World::call(ActorId from, ActorId to, MessagePtr message, TraceLevel level,
 
 void World::wake(ActorId id, TraceLevel level, Event& event) {
   Host host(*this, event, level);
-  Effects effects = host.effects();
+  Effects& effects = host.effects();
   mutable_process(id).wake(effects);
   Host::Loss no_loss;
   host.apply_effects(id, effects, no_loss);
@@ -377,7 +383,7 @@ void World::wake(ActorId id, TraceLevel level, Event& event) {
 
 // Charges the step's budget, if any, and with `drop_reply` the budget of the fault rule.
 void World::charge_budgets(ActorId id, StepCode code, bool drop_reply) {
-  const EnabledStep* step = find_by(enabled_steps(id), &EnabledStep::code, code);
+  const EnabledStep* step = find_step(id, code);
   if (step && step->budget != kNoBudget) ++environment_.steps_used[step->budget];
   if (drop_reply) ++environment_.faults_used[*find_drop_reply_rule(id)];
 }

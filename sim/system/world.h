@@ -41,7 +41,7 @@ class World : public SystemView {
   bool is_enabled(Action action) const;
   // Like System::permits_step(), but also knows whether the peer of Guard::silent is blocked
   // or busy. Only a driver knows the latter, which is not part of the state.
-  bool permits_step(ActorId id, EnabledStep step) const;
+  bool permits_step(ActorId id, const EnabledStep& step) const;
   bool is_silent(ActorId id) const { return busy_[index(id)] || process(id).is_blocked(); }
   void set_busy(ActorId id, bool is_busy) { busy_[index(id)] = is_busy; }
 
@@ -89,6 +89,7 @@ class World : public SystemView {
   std::span<const MessagePtr> link(LinkId id) const { return links_[id].items(); }
   // Returns Process::enabled_steps(), cached until a handler of the actor runs.
   const std::vector<EnabledStep>& enabled_steps(ActorId id) const;
+  const EnabledStep* find_step(ActorId id, StepCode code) const;  // among those, or null
   // Returns a counter, starting at 1, that increases when a change in enabled_steps() is observed.
   std::uint64_t steps_version(ActorId id) const;
   // Returns the canonical encoding of the global state: equal worlds give equal bytes.
@@ -103,6 +104,7 @@ class World : public SystemView {
     std::uint64_t version = 0;
     std::vector<std::uint64_t> cache_key;
     std::vector<EnabledStep> list;
+    std::size_t last_found = 0;  // An event looks up its step several times.
   };
   // Returns the process for running a handler, and invalidates its cached steps.
   Process& mutable_process(ActorId id) {
@@ -129,7 +131,7 @@ class World : public SystemView {
   // Scratch buffers, reused to avoid allocation.
   mutable std::vector<std::uint64_t> scratch_key_;
   mutable std::vector<EnabledStep> scratch_steps_;
-  std::vector<Effects> spare_effects_;
+  std::vector<std::unique_ptr<Effects>> effects_;  // for the handlers of an event
 };
 
 }  // namespace slotlab::sim

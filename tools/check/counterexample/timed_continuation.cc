@@ -92,7 +92,9 @@ std::optional<TimedEnd> continue_with_clocks(const CheckTarget& target,
   std::uint64_t observed = 0;
   const auto observe = [&](const sim::World&) {
     const bool is_new = std::exchange(observed, clock.count_events()) != clock.count_events();
-    if (is_new && (!clock.changed().empty() || world.environment() != last.environment())) {
+    // The driver injects no faults, so the rest of the environment stays.
+    const bool has_used_budget = world.environment().steps_used != last.environment().steps_used;
+    if (is_new && (!clock.changed().empty() || has_used_budget)) {
       ActorCopies next = last.update(world, clock.changed());
       recorded.observe(last, next);
       last = std::move(next);

@@ -1,6 +1,7 @@
 // Determines which delays a counterexample needs. At first, a replay delays all links and timers.
 // The set of delays is then reduced until any further reduction changes the outcome.
 #include <bit>
+#include <map>
 
 #include "models/node/config.h"
 #include "models/node/step_codes.h"
@@ -107,10 +108,11 @@ class DelayReducer {
 
   // Keeps `delays` if they suffice for the outcome.
   bool try_delays(const std::vector<RequiredDelay>& delays) {
-    if (!has_same_outcome_(replay_promptly(target_, continuation_, actions_, delays).run))
-      return false;
-    delays_ = delays;
-    return true;
+    const sim::Run run = replay_promptly(target_, continuation_, actions_, delays).run;
+    const auto [known, is_new] = verdicts_.try_emplace(run.actions);
+    if (is_new) known->second = has_same_outcome_(run);
+    if (known->second) delays_ = delays;
+    return known->second;
   }
 
   const CheckTarget& target_;
@@ -118,6 +120,7 @@ class DelayReducer {
   std::vector<sim::Action> actions_;
   const std::function<bool(const sim::Run&)>& has_same_outcome_;
   std::vector<RequiredDelay> delays_;
+  std::map<std::vector<sim::Action>, bool> verdicts_;  // Most sets of delays give a known run.
 };
 
 // What one delay holds back in a prompt run.

@@ -345,8 +345,8 @@ void SimulatedCluster::post(sim::ActorId node, sim::MessagePtr message, sim::Dur
   report_event(driver_->call(external_client_, node, std::move(message), level));
 }
 
-void SimulatedCluster::report_event(sim::World::Event event) const {
-  if (options_.observer) options_.observer(*world_, {now(), std::move(event)});
+void SimulatedCluster::report_event(const sim::World::Event& event) const {
+  if (options_.observer) options_.observer(*world_, {now(), event});
 }
 
 std::vector<ClientEvent> SimulatedCluster::take_events() {

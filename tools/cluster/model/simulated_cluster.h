@@ -126,8 +126,8 @@ class SimulatedCluster final : public Cluster {
 
   sim::ActorId find_actor(const std::string& node) const { return nodes()[node_index(node)]; }
   ConnectionKey resolve_connection(const std::string& node, std::uint32_t connection) const;
-  void report_event(sim::World::Event event) const;  // to the observer
-  void collect_replies();                            // completes `calls_` from the new `events_`
+  void report_event(const sim::World::Event& event) const;  // to the observer
+  void collect_replies();  // completes `calls_` from the new `events_`
   void report_role_changes(std::span<const sim::ActorId> actors);  // to the listener
 
   std::vector<Endpoint> endpoints_;

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxNodeIds = 253;  // the actor limit of sim::System
 
 // Maps each node ID that occurs in a snapshot to the node that has it, or to null if no node with
 // a known state has it.
-using NodesById = std::map<std::string, const NodeSnapshot*>;
+using NodesById = std::map<std::string_view, const NodeSnapshot*>;
 
 bool is_unknown(const NodeSnapshot& node) {
   return !node.status || (!node.view && node.status != sim::Status::permanently_down);
@@ -52,6 +52,8 @@ protocol::SlotClasses partition_slots(const NodesById& nodes,
   return protocol::SlotClasses::partition(ranges, slots);
 }
 
+}  // namespace
+
 // Presents a snapshot as a system state with one model node per node ID.
 //
 // In a complete snapshot, an ID without a process is permanently down and has no slots. Otherwise
@@ -69,9 +71,9 @@ class SnapshotState final : public sim::SystemView {
     sim::SystemSpec spec;
     for (const auto& [id, node] : nodes) {
       roles_.nodes.push_back(sim::ActorId{static_cast<std::uint8_t>(roles_.nodes.size())});
-      spec.names.push_back(node != nullptr ? node->name : "node " + id);
+      spec.names.push_back(node != nullptr ? node->name : fmt::format("node {}", id));
       roles_.directory.identities.push_back(
-          {.name = spec.names.back(), .id = id, .actor = roles_.nodes.back()});
+          {.name = spec.names.back(), .id = std::string(id), .actor = roles_.nodes.back()});
     }
     auto settings = std::make_shared<node::NodeSettings>();
     settings->directory = roles_.directory;
@@ -111,7 +113,7 @@ class SnapshotState final : public sim::SystemView {
 
  private:
   // Each view of a large cluster asks for each ID. The identities are in the order of their IDs.
-  protocol::NodeId find_id(const std::string& id) const {
+  protocol::NodeId find_id(std::string_view id) const {
     const std::vector<protocol::Identity>& all = roles_.directory.identities;
     const auto found = std::ranges::lower_bound(all, id, {}, &protocol::Identity::id);
     if (found == all.end() || found->id != id) return protocol::kNoNode;
@@ -124,7 +126,7 @@ class SnapshotState final : public sim::SystemView {
     return shards_.try_emplace(myself.shard_id, find_id(myself.id)).first->second;
   }
 
-  node::NodeState make_state(const std::string& id, const NodeSnapshot* node) {
+  node::NodeState make_state(std::string_view id, const NodeSnapshot* node) {
     node::NodeState state;
     node::DurableState& config = state.config;
     config.me = find_id(id);
@@ -183,6 +185,8 @@ class SnapshotState final : public sim::SystemView {
   std::unique_ptr<sim::System> system_;
 };
 
+namespace {
+
 // Returns the reason why the snapshot cannot be presented as a SnapshotState, or "".
 std::string find_invalid_ids(const NodesById& nodes, const ClusterSnapshot& snapshot) {
   if (nodes.empty() || nodes.size() > kMaxNodeIds) {
@@ -230,30 +234,24 @@ bool is_snapshot_property(const PropertyInfo& property) {
 
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots) {
-  return evaluate_properties({std::string(property)}, snapshot, slots).front();
+  return SnapshotEvaluator(snapshot).evaluate(property, slots);
 }
 
-std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& properties,
-                                                const ClusterSnapshot& snapshot,
-                                                const std::vector<protocol::SlotRange>& slots) {
-  const NodesById nodes = index_nodes(snapshot);
-  if (const std::string error = find_invalid_ids(nodes, snapshot); !error.empty()) {
-    return std::vector(properties.size(), SnapshotResult{.unknown = error});
+SnapshotResult SnapshotEvaluator::evaluate(std::string_view property,
+                                           const protocol::SlotRanges& slots) {
+  const std::string unknown = describe_unknown_node(snapshot_);
+  std::shared_ptr<const SnapshotState>& state = states_[protocol::merge_ranges(slots)];
+  if (!state) {
+    const NodesById nodes = index_nodes(snapshot_);
+    if (const std::string error = find_invalid_ids(nodes, snapshot_); !error.empty())
+      return {.unknown = error};
+    state = std::make_shared<const SnapshotState>(nodes, unknown.empty(), slots);
   }
-  const std::string unknown = describe_unknown_node(snapshot);
-  const SnapshotState state(nodes, unknown.empty(), slots);
-  std::vector<SnapshotResult> results;
-  for (const std::string& property : properties) {
-    const PropertyInfo& info = *find_property(property);
-    SIM_ASSERT(is_snapshot_property(info) || property == kNoOrphanedKeys, property);
-    if (auto violation = info.find_violation(state.roles(), state)) {
-      results.push_back({sim::Verdict::violated, std::move(*violation)});
-    } else {
-      results.push_back(
-          {unknown.empty() ? sim::Verdict::holds : sim::Verdict::inconclusive, {}, unknown});
-    }
-  }
-  return results;
+  const PropertyInfo& info = *find_property(property);
+  SIM_ASSERT(is_snapshot_property(info) || property == kNoOrphanedKeys, std::string(property));
+  if (auto violation = info.find_violation(state->roles(), *state))
+    return {sim::Verdict::violated, std::move(*violation)};
+  return {unknown.empty() ? sim::Verdict::holds : sim::Verdict::inconclusive, {}, unknown};
 }
 
 std::string visit_snapshot(

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "models/properties/registry.h"
 #include "models/protocol/directory.h"
 #include "models/protocol/nodes_text.h"
+#include "models/protocol/slot_ranges.h"
 #include "sim/explorer.h"
 #include "sim/system/environment.h"
 
@@ -53,6 +55,8 @@ struct ClusterSnapshot {
 // does not: it may also read the initial owners of the slots.
 bool is_snapshot_property(const PropertyInfo& property);
 
+class SnapshotState;
+
 struct SnapshotResult {
   sim::Verdict verdict = sim::Verdict::inconclusive;
   Violation violation = {};  // if the verdict is `violated`
@@ -66,10 +70,17 @@ struct SnapshotResult {
 SnapshotResult evaluate_property(std::string_view property, const ClusterSnapshot& snapshot,
                                  const std::vector<protocol::SlotRange>& slots = {
                                      {0, protocol::kSlots - 1}});
-// Returns one result per property. This is faster than separate calls.
-std::vector<SnapshotResult> evaluate_properties(const std::vector<std::string>& properties,
-                                                const ClusterSnapshot& snapshot,
-                                                const std::vector<protocol::SlotRange>& slots);
+// Does the same for several properties, and is faster than separate calls.
+class SnapshotEvaluator {
+ public:
+  // `snapshot` must outlive the evaluator, and must not change.
+  explicit SnapshotEvaluator(const ClusterSnapshot& snapshot) : snapshot_(snapshot) {}
+  SnapshotResult evaluate(std::string_view property, const protocol::SlotRanges& slots);
+
+ private:
+  const ClusterSnapshot& snapshot_;
+  std::map<protocol::SlotRanges, std::shared_ptr<const SnapshotState>> states_;
+};
 
 // Presents the snapshot to `visit` as a state of the model, in which each of `ranges` consists of
 // whole slot classes. It has only the first key of each class, and no operators or clients. Returns

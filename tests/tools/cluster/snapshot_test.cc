@@ -70,6 +70,17 @@ TEST(Snapshot, GivesTheSameVerdictsAsTheModelState) {
   }
 }
 
+TEST(Snapshot, OneEvaluatorTellsSetsOfSlotsApart) {
+  SimulatedCluster cluster(make_two_masters(), {.slots = {{7, 7}}});
+  ASSERT_EQ(cluster.send("A", {"CLUSTER", "DELSLOTS", "7"}), protocol::Reply::ok());
+  const properties::ClusterSnapshot snapshot = cluster.snapshot();
+  properties::SnapshotEvaluator views(snapshot);
+  EXPECT_EQ(views.evaluate("slot-has-owner", {{0, 6}, {8, 99}}).verdict, sim::Verdict::holds);
+  EXPECT_EQ(views.evaluate("slot-has-owner", {{0, 99}}).verdict, sim::Verdict::violated);
+  EXPECT_EQ(views.evaluate("no-open-slots", {{0, 99}}).verdict, sim::Verdict::holds);
+  EXPECT_EQ(views.evaluate("slot-has-owner", {{0, 6}}).verdict, sim::Verdict::holds);
+}
+
 TEST(Snapshot, DetectsMigrationToAReplica) {
   properties::ClusterSnapshot snapshot = SimulatedCluster(make_two_masters(), {}).snapshot();
   std::vector<protocol::NodeLine>& table = snapshot.nodes[0].view->nodes;

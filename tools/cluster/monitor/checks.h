@@ -19,11 +19,27 @@ inline bool is_down(const NodeSnapshot& node) { return node.status >= sim::Statu
 // operators and clients, and the reachability goals.
 std::vector<const properties::PropertyInfo*> list_task_properties(
     const History& history, const std::vector<scenario::CheckSpec>& checks);
-// Evaluates an entry of the scenario's checks, which is one property or "P leads to Q".
-SnapshotResult evaluate_check(const Evidence& evidence, const scenario::CheckSpec& check);
-// Evaluates a property that depends only on the nodes' views, such as views-agree, for `slots`.
-SnapshotResult check_views(const Evidence& evidence, const std::string& property,
-                           const SlotRanges& slots);
+
+class PropertyChecker {
+ public:
+  // `evidence` must outlive the checker, and must not change.
+  explicit PropertyChecker(const Evidence& evidence)
+      : evidence_(evidence), views_(evidence.members) {}
+
+  // Evaluates an entry of the scenario's checks, which is one property or "P leads to Q".
+  SnapshotResult evaluate(const scenario::CheckSpec& check);
+  // Of several lost keys or open slots, returns the worst.
+  SnapshotResult evaluate_one(const std::string& property);
+  // Evaluates a property that depends only on the nodes' views, such as views-agree, for `slots`.
+  SnapshotResult check_views(const std::string& property, const SlotRanges& slots);
+
+ private:
+  SnapshotResult find_open_slot();
+
+  const Evidence& evidence_;
+  properties::SnapshotEvaluator views_;
+};
+
 // Returns those of `slots` that do not belong to another cluster.
 SlotRanges remove_foreign_slots(const Evidence& evidence, const SlotRanges& slots);
 SnapshotResult find_orphaned_key(const ClusterSnapshot& members);

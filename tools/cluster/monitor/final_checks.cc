@@ -112,12 +112,13 @@ bool has_reachable_owners(const Evidence& evidence) {
   }
   const SlotRanges required =
       evidence.requires_full_coverage ? protocol::kEverySlot : evidence.task.slots;
-  return is_satisfied(check_views(running, properties::kViewsAgree, required));
+  return is_satisfied(PropertyChecker(running).check_views(properties::kViewsAgree, required));
 }
 
 // Finds a node that is in cluster_state:fail without a reason.
 std::optional<Violation> find_needless_outage(const Evidence& evidence) {
-  SnapshotResult state = check_views(evidence, properties::kStateOk, protocol::kEverySlot);
+  SnapshotResult state =
+      PropertyChecker(evidence).check_views(properties::kStateOk, protocol::kEverySlot);
   if (!is_violated(state) || !has_reachable_owners(evidence)) return std::nullopt;
   state.violation.kind = Violation::Kind::needless_outage;
   return state.violation;
@@ -147,11 +148,12 @@ bool is_probed(const scenario::CheckSpec& check) {
 // The property no-key-loss has two parts: each initial key still exists, and none is about to
 // expire. `slotlab test` checks only the second, because its clients may delete keys.
 CheckResults check_properties(const Evidence& evidence) {
+  PropertyChecker checker(evidence);
   CheckResults result;
   for (const scenario::CheckSpec& check : evidence.history.checks) {
     if (is_probed(check)) continue;
     if (evidence.history.is_tool_test() && check.name() == properties::kNoKeyLoss) continue;
-    auto [verdict, violation, reason] = evaluate_check(evidence, check);
+    auto [verdict, violation, reason] = checker.evaluate(check);
     if (verdict == sim::Verdict::inconclusive) result.unchecked.emplace(check.name(), reason);
     if (verdict != sim::Verdict::violated) continue;
     violation.report_as(check.name());
@@ -296,8 +298,9 @@ CheckResults remove_skipped(CheckResults result, const scenario::Scenario& scena
 // Waiting may help if a property is violated without an evident excuse, or if a built-in check
 // finds a severe violation. Past failovers cannot improve.
 bool is_healthy(const Evidence& evidence) {
+  PropertyChecker checker(evidence);
   for (const scenario::CheckSpec& check : evidence.history.checks) {
-    const SnapshotResult found = evaluate_check(evidence, check);
+    const SnapshotResult found = checker.evaluate(check);
     if (is_violated(found) && found.violation.excuse.empty()) return false;
   }
   CheckResults built_in = check_topology(evidence);

@@ -41,11 +41,14 @@ bool Membership::is_linked_to_core(const NodeSnapshot& node,
   return knows_core || (is_known_to_core && !removed_.contains(node.name));
 }
 
-ClusterSnapshot Membership::select_members(ClusterSnapshot snapshot) const {
+ClusterSnapshot Membership::select_members(ClusterSnapshot snapshot,
+                                           std::vector<NodeSnapshot>* others) const {
   const auto keep_if = [&](const auto& condition) {
     if (std::ranges::all_of(snapshot.nodes, condition)) return;  // the usual case needs no copy
     std::vector<NodeSnapshot> kept = filter_to_vector(snapshot.nodes, condition);
-    if (!kept.empty()) snapshot.nodes = std::move(kept);
+    if (kept.empty()) return;
+    if (others) append_range(*others, filter_to_vector(snapshot.nodes, std::not_fn(condition)));
+    snapshot.nodes = std::move(kept);
   };
   keep_if([&](const auto& node) { return is_core(node) || is_linked_to_core(node, snapshot); });
   keep_if([&](const auto& node) { return !is_outside_cluster(node, snapshot); });  // condition 2

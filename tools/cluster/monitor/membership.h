@@ -35,8 +35,10 @@ class Membership {
   // Treats the nodes that were promised to join as joined, so the checks notice if they have not.
   void mark_promised_nodes_joined();
 
-  // Returns the snapshot of the members. Ignores a condition that no node meets.
-  ClusterSnapshot select_members(ClusterSnapshot snapshot) const;
+  // Returns the snapshot of the members, and adds the rest to `others`. Ignores a condition that no
+  // node meets.
+  ClusterSnapshot select_members(ClusterSnapshot snapshot,
+                                 std::vector<NodeSnapshot>* others = nullptr) const;
   // Returns the nodes that have never joined `members`, but own slots in another cluster.
   std::set<std::string> find_foreign_nodes(Cluster& cluster, const ClusterSnapshot& members) const;
 

@@ -123,7 +123,8 @@ void probe_slots(const Cluster& cluster, RoutingClient& reader, Evidence& end) {
     const protocol::NodeLine& owner = node.view->myself();
     if (const SlotRanges refused = subtract_ranges(owner.slots, accepted); !refused.empty()) {
       // The cause is a slot that lacks a running owner in its view.
-      const SnapshotResult views = check_views(end, properties::kViewsAgree, end.task.slots);
+      const SnapshotResult views =
+          PropertyChecker(end).check_views(properties::kViewsAgree, end.task.slots);
       end.unserved_slots.push_back(
           {refused,
            {properties::kSlotsServed, refusing_owner, views.violation.slots, {}, {node.name}}});

@@ -18,18 +18,6 @@ bool is_about_task(const History& history, const properties::PropertyInfo& prope
   return property.input == properties::Input::actors || (is_goal && is_supported);
 }
 
-// Prefers an open slot without an excuse. An interrupted migration excuses its own slot.
-SnapshotResult find_open_slot(const Evidence& evidence) {
-  const SlotRanges slots = protocol::kEverySlot;  // Even a slot without an owner can be importing.
-  SnapshotResult any = check_views(evidence, kNoOpenSlots, slots);
-  if (!is_violated(any)) return any;
-  const SlotRanges finished = subtract_ranges(slots, evidence.task.procedure.interrupted_slots);
-  const SnapshotResult unexcused = check_views(evidence, kNoOpenSlots, finished);
-  if (is_violated(unexcused)) return unexcused;
-  any.violation.set_rating(properties::classify({.is_unfinished = true, .was_interrupted = true}));
-  return any;
-}
-
 // Finds an initial key of which no member has a copy. Prefers a loss without an excuse.
 SnapshotResult find_lost_key(const Evidence& evidence) {
   const History& history = evidence.history;
@@ -58,17 +46,6 @@ SnapshotResult find_lost_key(const Evidence& evidence) {
   return unknown.empty() ? worst : SnapshotResult{.unknown = unknown};
 }
 
-// Of several lost keys or open slots, returns the worst.
-SnapshotResult evaluate_one(const Evidence& evidence, const std::string& property) {
-  const properties::PropertyInfo& info = *properties::find_property(property);
-  if (is_about_task(evidence.history, info)) return evidence.task.verdicts.at(property);
-  if (property == kNoOpenSlots) return find_open_slot(evidence);
-  if (property == properties::kNoKeyLoss) return find_lost_key(evidence);
-  if (property == properties::kNoOrphanedKeys) return find_orphaned_key(evidence.members);
-  if (!is_snapshot_property(info)) return {.unknown = "it cannot be evaluated on server binaries"};
-  return check_views(evidence, property, evidence.task.slots);
-}
-
 }  // namespace
 
 std::vector<const properties::PropertyInfo*> list_task_properties(
@@ -83,21 +60,52 @@ std::vector<const properties::PropertyInfo*> list_task_properties(
   return found;
 }
 
-SnapshotResult evaluate_check(const Evidence& evidence, const scenario::CheckSpec& check) {
+// Prefers an open slot without an excuse. An interrupted migration excuses its own slot.
+SnapshotResult PropertyChecker::find_open_slot() {
+  const SlotRanges slots = protocol::kEverySlot;  // Even a slot without an owner can be importing.
+  SnapshotResult any = check_views(kNoOpenSlots, slots);
+  if (!is_violated(any)) return any;
+  const SlotRanges finished = subtract_ranges(slots, evidence_.task.procedure.interrupted_slots);
+  const SnapshotResult unexcused = check_views(kNoOpenSlots, finished);
+  if (is_violated(unexcused)) return unexcused;
+  any.violation.set_rating(properties::classify({.is_unfinished = true, .was_interrupted = true}));
+  return any;
+}
+
+SnapshotResult PropertyChecker::evaluate_one(const std::string& property) {
+  const properties::PropertyInfo& info = *properties::find_property(property);
+  if (is_about_task(evidence_.history, info)) return evidence_.task.verdicts.at(property);
+  if (property == kNoOpenSlots) return find_open_slot();
+  if (property == properties::kNoKeyLoss) return find_lost_key(evidence_);
+  if (property == properties::kNoOrphanedKeys) return find_orphaned_key(evidence_.members);
+  if (!is_snapshot_property(info)) return {.unknown = "it cannot be evaluated on server binaries"};
+  return check_views(property, evidence_.task.slots);
+}
+
+SnapshotResult PropertyChecker::evaluate(const scenario::CheckSpec& check) {
   const std::string& property = check.property.value;
   if (check.modality == sim::Modality::sometimes)
     return {sim::Verdict::holds};  // a goal, which only some run must reach
-  if (check.modality != sim::Modality::leads_to) return evaluate_one(evidence, property);
+  if (check.modality != sim::Modality::leads_to) return evaluate_one(property);
   // "P leads to Q" is violated if Q (`then`) is false now, and P has held since Q last did.
-  const SnapshotResult consequent = evaluate_one(evidence, check.then);
-  const bool has_premise_held = evidence.history.samples.awaited.contains(check.name()) ||
-                                is_satisfied(evaluate_one(evidence, property));
+  const SnapshotResult consequent = evaluate_one(check.then);
+  const bool has_premise_held = evidence_.history.samples.awaited.contains(check.name()) ||
+                                is_satisfied(evaluate_one(property));
   if (has_premise_held || !is_violated(consequent)) return consequent;
   // P was never seen to hold. That is conclusive only for a P about operators or clients, as they
   // change only in steps and faults, and a sample follows each of those.
   if (properties::find_property(property)->input == properties::Input::actors)
     return {sim::Verdict::holds};
   return {.unknown = "the premise may have held between two steps"};
+}
+
+SnapshotResult PropertyChecker::check_views(const std::string& property, const SlotRanges& slots) {
+  const SlotRanges checked = remove_foreign_slots(evidence_, slots);
+  // With no slot to check, a property of each slot holds, even if some views are unknown.
+  const bool is_per_slot =
+      property == kNoOpenSlots || property == kSlotHasOwner || property == kViewsAgree;
+  if (is_per_slot && checked.empty()) return {sim::Verdict::holds};
+  return views_.evaluate(property, checked);
 }
 
 // The slots of nodes that have never joined belong to another cluster, and are not checked.
@@ -108,16 +116,6 @@ SlotRanges remove_foreign_slots(const Evidence& evidence, const SlotRanges& slot
     for (const auto& range : node.slots) foreign.push_back(range.value);
   }
   return subtract_ranges(slots, foreign);
-}
-
-SnapshotResult check_views(const Evidence& evidence, const std::string& property,
-                           const SlotRanges& slots) {
-  const SlotRanges checked = remove_foreign_slots(evidence, slots);
-  // With no slot to check, a property of each slot holds, even if some views are unknown.
-  const bool is_per_slot =
-      property == kNoOpenSlots || property == kSlotHasOwner || property == kViewsAgree;
-  if (is_per_slot && checked.empty()) return {sim::Verdict::holds};
-  return properties::evaluate_property(property, evidence.members, checked);
 }
 
 SnapshotResult find_orphaned_key(const ClusterSnapshot& members) {
@@ -159,11 +157,12 @@ std::optional<Violation> check_ttl(const History& history, const std::string& ke
 
 Samples add_sample(const Evidence& evidence, const std::vector<scenario::CheckSpec>& checks) {
   Samples samples = evidence.history.samples;
+  PropertyChecker checker(evidence);
   for (const scenario::CheckSpec& check : checks) {
-    SnapshotResult result = evaluate_one(evidence, check.property.value);
+    SnapshotResult result = checker.evaluate_one(check.property.value);
     if (check.modality == sim::Modality::leads_to) {
       if (is_satisfied(result)) samples.awaited.insert(check.name());
-      if (is_satisfied(evaluate_one(evidence, check.then))) samples.awaited.erase(check.name());
+      if (is_satisfied(checker.evaluate_one(check.then))) samples.awaited.erase(check.name());
     } else if (check.modality == sim::Modality::sometimes) {
       if (result.verdict != sim::Verdict::inconclusive) samples.evaluated.insert(check.name());
       if (is_satisfied(result)) samples.reached.insert(check.name());

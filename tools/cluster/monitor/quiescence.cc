@@ -61,23 +61,23 @@ bool expects_change(const Cluster& cluster, const properties::NodeSnapshot& node
 
 Observation observe_views(Cluster& cluster, const Membership& membership) {
   Observation result;
-  properties::ClusterSnapshot all = cluster.snapshot();
-  const auto members = membership.select_members(all);
-  for (properties::NodeSnapshot& node : all.nodes) {
+  std::vector<properties::NodeSnapshot> others;
+  properties::ClusterSnapshot members = membership.select_members(cluster.snapshot(), &others);
+  for (const properties::NodeSnapshot& node : others) {
     if (node.status != sim::Status::up) continue;
     if (cluster.is_busy(node.name)) result.is_complete = false;
     const auto is_known = [&](const properties::NodeSnapshot& member) {
       return member.view && node.view->find_node(member.view->myself().id) != nullptr;
     };
-    if (!is_member(node.name, members)) {
-      // A node outside the cluster that still knows a member may rejoin.
-      if (node.view && std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
-    } else if (node.view) {
-      if (expects_change(cluster, node)) result.is_pending = true;
-      result.views.push_back(make_agreed_view(std::move(node.view->nodes)));
-    } else {
-      result.is_complete = false;
-    }
+    // A node outside the cluster that still knows a member may rejoin.
+    if (node.view && std::ranges::any_of(members.nodes, is_known)) result.is_pending = true;
+  }
+  for (properties::NodeSnapshot& node : members.nodes) {
+    if (node.status != sim::Status::up) continue;
+    if (cluster.is_busy(node.name) || !node.view) result.is_complete = false;
+    if (!node.view) continue;
+    result.is_pending = result.is_pending || expects_change(cluster, node);
+    result.views.push_back(make_agreed_view(std::move(node.view->nodes)));
   }
   return result;
 }

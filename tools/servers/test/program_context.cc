@@ -163,10 +163,11 @@ void ProgramContext::evaluate_properties(const ClusterSnapshot& members) {
   if (assigned_slots_ != protocol::kEverySlot)
     assigned_slots_ = test::list_assigned_slots(members, std::move(assigned_slots_));
   if (assigned_slots_.empty()) return;
-  const auto results = properties::evaluate_properties(properties_, members, assigned_slots_);
-  for (std::size_t i = 0; i < properties_.size(); ++i) {
-    if (cluster::is_violated(results[i])) update_property(properties_[i], results[i].violation);
-    if (cluster::is_satisfied(results[i])) update_property(properties_[i], std::nullopt);
+  properties::SnapshotEvaluator views(members);
+  for (const std::string& property : properties_) {
+    const properties::SnapshotResult result = views.evaluate(property, assigned_slots_);
+    if (cluster::is_violated(result)) update_property(property, result.violation);
+    if (cluster::is_satisfied(result)) update_property(property, std::nullopt);
   }
 }
 

@@ -285,6 +285,7 @@ struct DumpNotes {
   std::vector<std::uint32_t> short_id_lines = {};
   std::string managed_service = {};  // such as "Amazon ElastiCache", or ""
   std::size_t omitted_shards = 0;    // of a cluster that is too large to simulate
+  std::string heir = {};             // the master that has their slots instead
 };
 
 struct Script;  // script.h

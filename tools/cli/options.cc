@@ -18,6 +18,7 @@
 #include "sim/base/input_error.h"
 #include "sim/time/time_text.h"
 #include "tools/cli/report/output.h"
+#include "tools/cli/report/question_text.h"
 #include "tools/cli/report/shell_quote.h"
 
 namespace slotlab::cli {
@@ -75,9 +76,10 @@ std::string format_commented_scenario(const scenario::Scenario& scenario) {
           "# drop-reply.\n"
           "# For example: - {crash: B, between-steps: [4, 5], restart: never}\n",
       .max_delays = "# How often in a run a link, timer or node may be held back.\n"};
+  const std::string omitted = describe_omitted_shards(scenario);
   const std::string text =
       "# Check this file with 'slotlab check FILE'. All keys: docs/reference/scenario-format.md\n" +
-      scenario::to_yaml(scenario, comments);
+      (omitted.empty() ? "" : "# " + omitted + "\n") + scenario::to_yaml(scenario, comments);
   if (!scenario::has_default_checks(scenario)) return text;
   return text +
          "\n# Without 'check', only permanent damage to slots, keys or replies is a failure.\n"

@@ -28,6 +28,21 @@ def test_a_large_dump_keeps_the_nodes_that_options_name(slotlab, write_file):
     assert all(name_address(shard) in report for shard in (300, 400, 511))
 
 
+@pytest.mark.no_sanitize
+@pytest.mark.parametrize("flags", [None, "slave,nofailover"])
+def test_a_large_dump_keeps_a_shard_that_cannot_fail_over(slotlab, write_file, tmp_path, flags):
+    lines = make_dump(150).splitlines(keepends=True)
+    lines[201] = lines[201].replace("slave", flags) if flags else ""  # the replica of shard 100
+    saved = tmp_path / "mine.yaml"
+    args = ("--nodes", write_file("".join(lines), "nodes.txt"), "--crash", "none", "--out", saved)
+    report = flatten(slotlab.output("check", *args))
+    scenario = saved.read_text()
+    master = next(line for line in scenario.splitlines() if line.endswith(name_address(100)))
+    assert "slots: [10922-11030]" in master  # only its own
+    assert "leaves out 120 uninvolved shards, and ET has their slots" in report
+    assert "# The simulation leaves out 120 uninvolved shards" in scenario
+
+
 @pytest.mark.long
 @pytest.mark.no_sanitize
 def test_120_nodes_get_a_notice_and_20_timed_runs(timed, write_file):

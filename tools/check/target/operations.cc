@@ -256,7 +256,9 @@ std::pair<std::vector<std::string>, std::string> select_sources_and_destination(
     (intersect_ranges(slots, list_ranges(cluster, name)).empty() ? others : sources)
         .push_back(name);
   if (to && contains(sources, *to))
-    throw InputError(fmt::format("--to: {} already owns some of the slots that are to move", *to));
+    throw InputError(
+        fmt::format("--to: {} already owns some of the slots that are to move ({})", *to,
+                    format_slot_list(intersect_ranges(slots, list_ranges(cluster, *to)))));
   if (to) return {sources, *to};
   if (others.empty())
     throw InputError("--slots: every master owns some of these slots, so none can receive them");

@@ -150,8 +150,10 @@ ExitStatus run_grid(const CrashPointsOptions& options, const CheckTarget& loaded
   CellLayout layout = lay_out_grid(grid, cells, make_check_arguments(options, loaded, each));
   if (loaded.whole().operators.front().selects_slots() && !loaded.kept_slots.empty())
     layout.headline += "\nThe table has a part of the tool's plan, with " + loaded.kept_slots + ".";
-  if (const std::string warning = describe_managed_service(loaded.whole()); !warning.empty())
-    layout.headline += "\n" + warning;
+  for (const auto describe : {describe_managed_service, describe_omitted_shards}) {
+    if (const std::string warning = describe(loaded.whole()); !warning.empty())
+      layout.headline += "\n" + warning;
+  }
   CommandReport report = make_grid_report(target, grid, cells, layout, options.verbose);
   report.details["max_delays"] = *each.search.max_delays;
   const ExitStatus status = write_report(report, {.json = options.json});

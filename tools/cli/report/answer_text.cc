@@ -135,6 +135,7 @@ std::vector<std::string> list_warnings(const CheckResult& check, const ServerTex
   std::vector<std::string> warnings = {servers.warning, describe_changed_steps(check)};
   if (check.target().scenario) {
     warnings.insert(warnings.begin(), describe_managed_service(check.target().whole()));
+    warnings.push_back(describe_omitted_shards(check.target().whole()));
     warnings.push_back(describe_stray_claim(check.target().whole()));
   }
   if (const Example* const asked = check.find_run(check.question.property.value_or(""));

@@ -227,7 +227,9 @@ std::string describe_timed_runs(const CheckResult& check) {
     notes.push_back(fmt::format("in {}{}, a fault could not occur", without_fault,
                                 estimate.runs.empty() ? " of them" : " more"));
   if (const auto unknown = std::ssize(estimate.other_runs) - without_fault)
-    notes.push_back(fmt::format("{} more {} no outcome", unknown, unknown == 1 ? "has" : "have"));
+    notes.push_back(fmt::format("{}{} {} no outcome", unknown,
+                                estimate.runs.empty() && without_fault == 0 ? "" : " more",
+                                unknown == 1 ? "has" : "have"));
   if (!estimate.unchecked.empty() && estimate.unchecked != check.decision.gap)
     notes.push_back("incomplete: " + estimate.unchecked);
   return join_with_spaces(map_to_vector(notes, make_sentence));

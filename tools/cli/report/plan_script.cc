@@ -44,6 +44,9 @@ class PlanWriter {
     } else if (!leaving.empty()) {
       add_removal(leaving);
     } else if (!moves.empty()) {
+      if (scenario_.dump.omitted_shards > 0)
+        lines_.emplace_back(
+            "# The masters that the rehearsal leaves out must know the new one too.");
       lines_.push_back(fmt::format(
           "echo 'Move the slots to {} yourself: {} cannot move given slots.' >&2; exit 1",
           scenario_.nodes[moves.front().to].name.value, program_));

@@ -267,6 +267,14 @@ std::string describe_managed_service(const scenario::Scenario& scenario) {
       scenario.dump.managed_service);
 }
 
+std::string describe_omitted_shards(const scenario::Scenario& scenario) {
+  const scenario::DumpNotes& dump = scenario.dump;
+  if (dump.omitted_shards == 0) return {};
+  return fmt::format("The simulation leaves out {}{}.",
+                     format_count(dump.omitted_shards, "uninvolved shard"),
+                     dump.heir.empty() ? "" : ", and " + dump.heir + " has their slots");
+}
+
 std::string describe_real_nodes(const scenario::Scenario& scenario) {
   if (!scenario.nodes.front().real_address) return {};
   std::vector<std::string> lines;

@@ -20,5 +20,7 @@ std::string describe_setting(const CheckTarget& target, const timed::Estimate* e
 std::string describe_real_nodes(const scenario::Scenario& scenario);
 // Returns a warning for the first paragraph if those nodes seem to be a provider's, or else "".
 std::string describe_managed_service(const scenario::Scenario& scenario);
+// Likewise, if they are only a part of the dump.
+std::string describe_omitted_shards(const scenario::Scenario& scenario);
 
 }  // namespace slotlab::cli

@@ -105,9 +105,6 @@ ShardTable make_shard_table(const CheckResult& check) {
           has_stopped ? " The operation has NOT FINISHED." : "",
           describe_unplanned_nodes(run->change), describe_keys_of(*check.estimate)),
       {{"Nodes, master first", "Slots", "Keys", "Most keys"}}};
-  if (const std::size_t omitted = check.target().whole().dump.omitted_shards)
-    table.heading +=
-        " One of them also has the slots of " + format_count(omitted, "omitted shard") + ".";
   for (const auto& [name, before, after, most_keys] : run->change.shards) {
     table.rows.push_back({format_change(format_shard_nodes(before), format_shard_nodes(after)),
                           format_change(format_number(count_slots(before.slots)),

@@ -7,7 +7,7 @@
 
 namespace slotlab::node {
 
-// Returns `config` as stored in nodes.conf, without data that cannot affect a restart: handshakes,
+// Returns `file` as stored in nodes.conf, without data that cannot affect a restart: handshakes,
 // the importing state of a migrating slot, and a current epoch implied by the config epochs.
 DurableState to_saved_config(DurableState file, const NodeSettings& settings);
 

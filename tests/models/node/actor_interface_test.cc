@@ -22,7 +22,11 @@ std::string encode_node(const Server& server) {
 TEST(ActorInterface, EncodingCoversAllThatAffectsLaterEvents) {
   const Change changes[] = {[](Server& a) { a.put_key(kSlot7); },
                             [](Server& a) { a.set_phase(JobPhase::streaming); },
-                            [](Server& a) { a.state.written = DurableState(); },
+                            [](Server& a) {
+                              DurableState file = *a.state.written;
+                              file.last_vote_epoch = 1;
+                              a.state.written = file;
+                            },
                             [](Server& a) { a.state.dump.offset = 1; },
                             [](Server& a) { a.configure().upgrade = test_settings({}); }};
   for (const Change& change : changes) {

@@ -38,8 +38,10 @@ def test_a_large_dump_keeps_a_shard_that_cannot_fail_over(slotlab, write_file, t
     report = flatten(slotlab.output("check", *args))
     scenario = saved.read_text()
     master = next(line for line in scenario.splitlines() if line.endswith(name_address(100)))
-    assert "slots: [10922-11030]" in master  # only its own
-    assert "leaves out 120 uninvolved shards, and ET has their slots" in report
+    assert f"slots: [{lines[200].split()[-1]}]" in master  # only its own
+    last = next(line for line in scenario.splitlines() if line.endswith(name_address(149)))
+    heir = last.split(":")[0].strip()
+    assert f"leaves out 120 uninvolved shards, and {heir} has their slots" in report
     assert "# The simulation leaves out 120 uninvolved shards" in scenario
 
 

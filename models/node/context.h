@@ -77,6 +77,7 @@ struct Context {
   void schedule_job_reconciliation() { todo.reconcile_jobs |= !state.jobs.list.empty(); }
   bool rule(protocol::Rule r) const { return settings.dialect.has(r); }
   bool uses_handover() const { return state.config.handover.has_value(); }  // handover_hooks.h
+  bool is_older(Epoch a, Epoch b) const { return settings.directory.is_older(a, b); }
   sim::ActorId actor_of(NodeId id) const { return settings.directory[id].actor; }
   std::size_t slot_classes() const { return settings.slots.count(); }
 

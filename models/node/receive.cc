@@ -54,7 +54,7 @@ void apply_header(const IncomingPacket& in) {
   NodeRecord& record = in.record();
   const bool may_raise =
       header.replica_of == kNoNode || context.rule(Rule::replica_header_raises_epoch);
-  if (header.config_epoch > record.config_epoch && may_raise) {
+  if (may_raise && context.is_older(record.config_epoch, header.config_epoch)) {
     record.config_epoch = header.config_epoch;
     if (header.replica_of == kNoNode)
       context.record(Effect::list_epoch, {}, {.peer = in.sender, .epoch = header.config_epoch});
@@ -158,9 +158,10 @@ void follow_grand_master_on_role_change(const IncomingPacket& in) {
 // True if a demoted master's header is older than the recorded epoch of it or its successor.
 bool is_stale_role(const IncomingPacket& in, NodeId successor) {
   const Epoch header_epoch = in.header().config_epoch;
-  if (in.record().config_epoch > header_epoch) return true;
+  if (in.context.is_older(header_epoch, in.record().config_epoch)) return true;
   return in.context.rule(Rule::stale_role_ignored) &&
-         in.context.find(top_master(in.context.state, successor))->config_epoch > header_epoch;
+         in.context.is_older(
+             header_epoch, in.context.find(top_master(in.context.state, successor))->config_epoch);
 }
 
 // The successor may be this node. It then adopts the header's epoch, even a lower one.
@@ -218,7 +219,7 @@ void update_stale_sender(const IncomingPacket& in) {
   Context& context = in.context;
   if (!context.rule(Rule::update_to_stale_sender)) return;
   const NodeId newer =
-      find_newer_owner(context.state, in.header().slots, in.header().config_epoch, in.sender);
+      find_newer_owner(context, in.header().slots, in.header().config_epoch, in.sender);
   if (newer != kNoNode) send_update(context, in.sender, newer);
 }
 
@@ -296,7 +297,7 @@ void apply_update(const IncomingPacket& in) {
     context.record(Effect::ignore, Trigger::unknown_node);
     return;
   }
-  if (subject->config_epoch >= in.packet.subject_epoch) {
+  if (!context.is_older(subject->config_epoch, in.packet.subject_epoch)) {
     context.record(Effect::ignore, Trigger::late);
     return;
   }

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "models/protocol/directory.h"
 #include "models/protocol/nodes_text.h"
 #include "sim/base/ranges.h"
 #include "sim/base/text.h"
@@ -156,11 +157,13 @@ bool matches_node(const std::vector<ViewLine>& view, const Condition& condition,
     case Test::epoch:
       return line->config_epoch == condition.number;
     case Test::greatest_epoch:
+      sim::InputWatch::note_read(protocol::kLowerEpochOrder);
       return std::ranges::none_of(view, [&](const ViewLine& other) {
         return other.id != node && other.has_flag("master") &&
                other.config_epoch >= line->config_epoch;
       });
     default:
+      sim::InputWatch::note_read(protocol::kLowerEpochOrder);
       return epochs.contains(node) && line->config_epoch >= epochs.at(node);
   }
 }

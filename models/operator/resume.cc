@@ -30,6 +30,7 @@ class ClusterViews {
  public:
   ClusterViews(const Tool& tool, const std::vector<NodeReport>& snapshots)
       : tool_(tool), snapshots_(snapshots) {
+    sim::InputWatch::note_read(protocol::kLowerEpochOrder);  // The plan depends on their epochs.
     for (NodeIndex node = 0; node < snapshots.size(); ++node) {
       if (snapshots[node].table.size() <= 1) continue;
       running_.push_back(node);

@@ -18,7 +18,14 @@ NodeId find_identity(const Directory& directory, Match match) {
 
 bool Directory::has_smaller_id(NodeId a, NodeId b) const {
   if (comparisons) comparisons->add(a, b);
+  if (a != b) sim::InputWatch::note_read(kIdOrder);
   return (*this)[a].id < (*this)[b].id;
+}
+
+// In every order, 0 is below all initial epochs, and a new epoch is above them.
+void Directory::note_epoch_order(Epoch lower, Epoch higher) const {
+  if (lower == 0 || higher > greatest_initial_epoch) return;
+  sim::InputWatch::note_read(higher == greatest_initial_epoch ? kGreatestEpoch : kLowerEpochOrder);
 }
 
 NodeId Directory::by_id(std::string_view id) const {

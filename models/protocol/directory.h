@@ -2,6 +2,7 @@
 // information that nodes, operators and clients share outside messages.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "sim/system/actor.h"
+#include "sim/system/open_inputs.h"
 
 namespace slotlab::protocol {
 
@@ -35,6 +37,11 @@ struct Identity {
 
 class IdComparisons;
 
+// A search varies the initial order in three nested ways: the IDs; also the config epochs below the
+// greatest; and also which master has the greatest. Way N is the open input with the bit N, so
+// whatever reads one of them reads the later ones too.
+inline constexpr sim::OpenInputs kIdOrder = 0b111, kLowerEpochOrder = 0b110, kGreatestEpoch = 0b100;
+
 // All identities that may occur in a run, indexed by NodeId. Epoch collisions are resolved by
 // comparing the 40-digit ids (has_smaller_id()), not the indices.
 struct Directory {
@@ -43,14 +50,28 @@ struct Directory {
   std::vector<NodeId> after_reset;
   // If set, records the calls of has_smaller_id(). Copies of the directory share it.
   std::shared_ptr<IdComparisons> comparisons = {};
+  Epoch greatest_initial_epoch = 0;  // of the config epochs
 
   // ERRORS: std::out_of_range for kNoNode.
   const Identity& operator[](NodeId id) const { return identities.at(index(id)); }
   std::size_t count() const { return identities.size(); }
+  // Only these three may order IDs or config epochs, since they note which open input decides.
   bool has_smaller_id(NodeId a, NodeId b) const;
+  bool is_older(Epoch a, Epoch b) const {
+    if (a != b) note_epoch_order(std::min(a, b), std::max(a, b));
+    return a < b;
+  }
+  // Whether `epoch` equals `greatest`, which is at least the current epoch, and is not 0.
+  bool is_greatest(Epoch epoch, Epoch greatest) const {
+    note_epoch_order(epoch, greatest);
+    return epoch != 0 && epoch == greatest;
+  }
   NodeId by_id(std::string_view id) const;  // kNoNode if unknown
   NodeId by_name(std::string_view name) const;
   NodeId by_address(std::string_view ip, std::uint16_t port) const;
+
+ private:
+  void note_epoch_order(Epoch lower, Epoch higher) const;
 };
 
 }  // namespace slotlab::protocol

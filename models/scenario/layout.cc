@@ -77,6 +77,8 @@ protocol::Directory make_directory(const Scenario& scenario, const LiveOptions* 
   if (live != nullptr || sends_command(scenario, {"CLUSTER", "RESET"}))
     add_spare_identities(directory, used);
   directory.comparisons = std::make_shared<protocol::IdComparisons>();
+  for (const protocol::Epoch epoch : list_initial_epochs(scenario.nodes))
+    directory.greatest_initial_epoch = std::max(directory.greatest_initial_epoch, epoch);
   return directory;
 }
 

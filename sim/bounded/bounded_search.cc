@@ -22,7 +22,7 @@ class BoundedSearch {
         options_(options),
         runner_(model, options),
         collector_(model, options),
-        levels_(options, runner_, collector_),
+        levels_(model, options, runner_, collector_),
         walks_(model, options, runner_, collector_) {}
 
   BoundedResult run() {
@@ -38,6 +38,7 @@ class BoundedSearch {
     result_.summary.unsettled_walks = walks_.count_unsettled();
     result_.summary.work = collector_.work();
     result_.ends = collector_.ends();
+    if (search.stopped_by == StopCause::delays) result_.forks = levels_.take_forks();
     result_.gaps = collector_.gaps();
     result_.needs_longer_links = collector_.needs_longer_links();
     search.properties = collector_.results();

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/bounded/fork.h"
 #include "sim/bounded/summary.h"
 #include "sim/explorer.h"
 #include "sim/property/history.h"
@@ -67,6 +68,7 @@ struct BoundedModel {
   // not a property has failed, so only the first violation of an invariant is classified.
   // REQUIRES: there is a `history`, and some property has no permanent violation.
   std::function<std::unique_ptr<EndJudge>()> make_judge = nullptr;
+  OpenInputs tracked_inputs = 0;  // The levels record their forks. REQUIRES: there is one level.
 };
 
 // Work is a deterministic estimate of CPU time. One unit is one transition. Limits on states and
@@ -75,6 +77,9 @@ struct BoundedOptions {
   std::uint32_t min_delays = 0;           // the first level; the caller has searched the lower ones
   std::uint32_t max_delays = kMaxDelays;  // the last level; 0 to kMaxDelays
   std::uint32_t max_faults = UINT32_MAX;  // per run of a level
+  // If set, the level has only the runs that continue these. They are from the same level of a
+  // system that differs only in open inputs, and has the same properties.
+  std::optional<std::vector<Fork>> starts = {};
   // The levels leave the default schedule only where it is about to change a server's feature. They
   // are then far smaller, but only a sample.
   bool is_sparse = false;
@@ -115,6 +120,8 @@ struct BoundedResult {
   std::vector<EndRun> ends;
   // A permanent end was found only in runs that overflow a link, or one of the gaps is such a run.
   bool needs_longer_links = false;
+  // Unset unless the level is complete, or if they would take too much memory.
+  std::optional<Forks> forks;
 };
 
 // Stops early once every property is decided. Unless `options.budget` runs out, the result is

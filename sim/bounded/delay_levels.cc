@@ -21,6 +21,8 @@ constexpr std::uint64_t kWorkPerLevelTask = 4096;
 constexpr std::uint64_t kMaxStacks = 16, kStatesPerStack = 100'000;
 // The number of fair schedules that are tried from a cycle without suspensions.
 constexpr std::uint64_t kSchedulesPerCycle = 8;
+constexpr std::uint64_t kMaxForkEvents = 8'000'000;  // 64 MB
+constexpr std::size_t kStartsPerStack = 256;  // MPI ranks exchange their stacks after each batch.
 
 // Whether the choice ends a fault or a suspension.
 bool is_recovery(const Choice& choice) {
@@ -51,10 +53,13 @@ struct DelayLevels::TaskResult {
   TaskReport report;
   Stack stack;
   std::vector<Visit> visits;
+  Forks forks;
   std::uint64_t transitions = 0;
   std::uint32_t depth = 0;
   bool is_truncated = false;
-  auto members() { return std::tie(report, stack, visits, transitions, depth, is_truncated); }
+  auto members() {
+    return std::tie(report, stack, visits, forks, transitions, depth, is_truncated);
+  }
 };
 
 // Advances one stack.
@@ -68,13 +73,16 @@ class DelayLevels::Task {
     before_.resize(worker_.scheduler.stepper().tables().first_link);
     visit_ids_.reserve(kWorkPerLevelTask / 4 * 3);
     result_.visits.reserve(kWorkPerLevelTask);
+    result_.forks.work.resize(levels_.model_.tracked_inputs + 1u);
     const std::uint64_t max_work = worker_.meter.total() + kWorkPerLevelTask;
     while (!stack_.empty() && worker_.meter.total() < max_work &&
            worker_.monitor.has_open_question() &&
            levels_.states() + visit_ids_.size() <= levels_.options_.max_states) {
+      watch_.emplace();
       take_pending_choice();
       const std::ptrdiff_t height = std::ssize(stack_);
       follow_default_schedule();
+      fork_on_new_inputs();
       worker_.monitor.count_faults(state_);
       if (path_.size() > kMaxLevelRunEvents) stack_.erase(stack_.begin() + height, stack_.end());
       // Early deviations come first, which finds shorter runs first.
@@ -93,6 +101,28 @@ class DelayLevels::Task {
     }
     delays_left_ -= choice.delays;
     ++result_.transitions;
+  }
+
+  // Call it after anything that can read an input, before the run goes on or ends.
+  void fork_on_new_inputs() {
+    const OpenInputs read = watch_->inputs() & levels_.model_.tracked_inputs;
+    if ((read | state_.inputs) != state_.inputs) [[unlikely]] {
+      Fork& fork = result_.forks.list.emplace_back();
+      save_prefix(fork.prefix);
+      fork.delays_left = delays_left_;
+      fork.new_inputs = static_cast<OpenInputs>(read & ~state_.inputs);
+      state_.inputs |= read;
+    }
+    const std::uint64_t work = worker_.meter.total();
+    result_.forks.work[state_.inputs] += work - std::exchange(counted_work_, work);
+  }
+
+  void save_prefix(RunPrefix& prefix) const {
+    prefix.path = path_;
+    prefix.suspended = state_.suspended;
+    prefix.is_gossiping = state_.is_gossiping;
+    prefix.unmet = state_.unmet;
+    prefix.inputs = state_.inputs;
   }
 
   void take_pending_choice() {
@@ -120,10 +150,7 @@ class DelayLevels::Task {
     if (spare_.empty()) spare_.emplace_back();
     Branch& branch = stack_.emplace_back(std::move(spare_.back()));
     spare_.pop_back();
-    branch.prefix.path = path_;
-    branch.prefix.suspended = state_.suspended;
-    branch.prefix.is_gossiping = state_.is_gossiping;
-    branch.prefix.unmet = state_.unmet;
+    save_prefix(branch.prefix);
     branch.key = result_.visits.back().key;
     branch.delays_left = delays_left_;
     branch.choices.assign(choices_.begin(), taken);
@@ -157,12 +184,15 @@ class DelayLevels::Task {
         visits_before_recovery_ = result_.visits.size();
       const auto fair = std::ranges::find_if(choices_, &Choice::is_fair);
       if (fair == choices_.end()) {
+        fork_on_new_inputs();
         if (!choices_.empty()) push_branch(fair);
         worker_.monitor.check_outcome(state_, path_);
         worker_.monitor.judge_end(state_, path_, /*is_final=*/true);
         return;
       }
-      if (choices_.size() > 1 && may_deviate_from(*fair)) push_branch(fair);
+      const bool can_deviate = choices_.size() > 1 && may_deviate_from(*fair);
+      fork_on_new_inputs();
+      if (can_deviate) push_branch(fair);
       take(*fair);
       if (fair->kind == Choice::Kind::heartbeat) deliver_if_forced(fair->link);
     }
@@ -190,6 +220,7 @@ class DelayLevels::Task {
       result_.is_truncated = true;
       return false;
     }
+    fork_on_new_inputs();
     Fingerprint key = state_.compute_key();
     levels_.visited_.prefetch(key);
     const std::uint32_t unmet = state_.unmet;
@@ -229,8 +260,10 @@ class DelayLevels::Task {
   Stack& stack_;
   IdMap visit_ids_;  // key of a state -> index of its last visit in result_.visits
   std::vector<Branch> spare_;
+  std::uint64_t counted_work_ = worker_.meter.total();  // in result_.forks
 
   // The current run.
+  std::optional<InputWatch> watch_;
   ScheduledState state_;
   std::vector<Action> path_;
   std::uint32_t delays_left_ = 0;
@@ -241,10 +274,9 @@ class DelayLevels::Task {
 
 std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
   if (max_delays == kFirstLevelWithFreeInterruptions) visited_.reset_values();
-  std::vector<Stack> stacks(1);
-  Branch& root = stacks[0].emplace_back();
-  root.delays_left = max_delays;
-  root.choices.emplace_back();
+  const std::vector<Fork> root = {{.prefix = {}, .delays_left = max_delays}};
+  std::span<const Fork> starts = options_.starts ? *options_.starts : root;
+  std::vector<Stack> stacks;
   const auto advance = [&](TaskWorker& worker, std::size_t i, TaskResult& result) {
     check_memory();
     worker.scheduler.set_free_interruptions(max_delays >= kFirstLevelWithFreeInterruptions);
@@ -252,7 +284,11 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
     result.stack = std::move(stacks[i]);
     Task(*this, worker, result).run();
   };
-  while (!stacks.empty()) {
+  while (!stacks.empty() || !starts.empty()) {
+    if (stacks.empty()) {
+      stacks.push_back(make_stack(starts.first(std::min(starts.size(), kStartsPerStack))));
+      starts = starts.subspan(stacks[0].size());
+    }
     if (collector_.is_finished()) return StopCause::decided;
     if (collector_.work() >= options_.max_level_work) return StopCause::states;
     split_stacks(stacks);
@@ -268,6 +304,15 @@ std::optional<StopCause> DelayLevels::search(std::uint32_t max_delays) {
   }
   if (is_truncated_) return StopCause::depth;
   return std::nullopt;
+}
+
+// The first start is on top.
+DelayLevels::Stack DelayLevels::make_stack(std::span<const Fork> starts) {
+  Stack stack;
+  for (auto each = starts.rbegin(); each != starts.rend(); ++each)
+    stack.push_back(
+        {.prefix = each->prefix, .delays_left = each->delays_left, .choices = {Choice()}});
+  return stack;
 }
 
 bool DelayLevels::is_visited(Fingerprint key, std::uint32_t delays_left) const {
@@ -311,7 +356,17 @@ void DelayLevels::merge(TaskResult& result) {
   depth_ = std::max(depth_, result.depth);
   is_truncated_ = is_truncated_ || result.is_truncated;
   coverage_.add(result.report.coverage);
+  add_forks(result.forks);
   collector_.merge(result.report, SearchStage::level);
+}
+
+void DelayLevels::add_forks(Forks& forks) {
+  for (const Fork& fork : forks.list) fork_events_ += fork.prefix.path.size();
+  if (fork_events_ > kMaxForkEvents) forks_.reset();
+  if (!forks_) return;
+  std::ranges::move(forks.list, std::back_inserter(forks_->list));
+  forks_->work.resize(std::max(forks_->work.size(), forks.work.size()));
+  for (std::size_t i = 0; i < forks.work.size(); ++i) forks_->work[i] += forks.work[i];
 }
 
 }  // namespace slotlab::sim

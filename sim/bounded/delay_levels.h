@@ -18,8 +18,9 @@ namespace slotlab::sim {
 class DelayLevels {
  public:
   // All arguments must outlive the search.
-  DelayLevels(const BoundedOptions& options, TaskRunner& runner, ResultCollector& collector)
-      : options_(options), runner_(runner), collector_(collector) {}
+  DelayLevels(const BoundedModel& model, const BoundedOptions& options, TaskRunner& runner,
+              ResultCollector& collector)
+      : model_(model), options_(options), runner_(runner), collector_(collector) {}
 
   // Returns nullopt if the level is complete, and otherwise why it is not.
   // REQUIRES: no higher level has been searched. ERRORS: propagates BudgetExceeded.
@@ -30,6 +31,7 @@ class DelayLevels {
   std::uint64_t transitions() const { return transitions_; }
   std::uint32_t depth() const { return depth_; }
   const SearchCoverage& coverage() const { return coverage_; }
+  std::optional<Forks> take_forks() { return std::move(forks_); }
 
  private:
   struct Branch;
@@ -37,11 +39,14 @@ class DelayLevels {
   class Task;
   using Stack = std::vector<Branch>;
 
+  static Stack make_stack(std::span<const Fork> starts);
   bool is_visited(Fingerprint key, std::uint32_t delays_left) const;
   void check_memory() const;
   void split_stacks(std::vector<Stack>& stacks) const;
   void merge(TaskResult& result);
+  void add_forks(Forks& forks);
 
+  const BoundedModel& model_;
   const BoundedOptions& options_;
   TaskRunner& runner_;
   ResultCollector& collector_;
@@ -51,6 +56,8 @@ class DelayLevels {
   std::uint64_t transitions_ = 0;
   std::uint32_t depth_ = 0;
   SearchCoverage coverage_;
+  std::optional<Forks> forks_ = Forks();
+  std::uint64_t fork_events_ = 0;
 };
 
 }  // namespace slotlab::sim

@@ -30,7 +30,8 @@ LinkId find_parallel_link(const std::vector<LinkSpec>& links, LinkId link) {
 }
 
 Fingerprint ScheduledState::compute_key() const {
-  Fingerprint key = fingerprint ^ history ^ component_fingerprint(is_gossiping ? 1 : 0, unmet);
+  const std::uint32_t flags = 2u * inputs + (is_gossiping ? 1 : 0);
+  Fingerprint key = fingerprint ^ history ^ component_fingerprint(flags, unmet);
   for (const Suspension suspension : suspended) {
     key ^= suspension.bits;
     key = splitmix64(key);
@@ -92,7 +93,8 @@ bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const 
   const CompactTransition transition = stepper_.compute_transition(state, receiver, message);
   if (transition.state != stepper_.local_id(state, receiver)) return Effect::some;
   if (transition.outputs == kUnknown) {
-    stepper_.record_no_op(state, receiver, links_[link].from, message);
+    if (transition.open_inputs == 0)
+      stepper_.record_no_op(state, receiver, links_[link].from, message);
     return Effect::none;
   }
   Effect effect = Effect::none;
@@ -116,19 +118,22 @@ bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
 // Replaces `best` if the timer can fire and has an effect.
 [[gnu::noinline]] void DelayScheduler::consider_timer(const ScheduledState& state, ActorId server,
                                                       ScheduledTimer& timer, DefaultAction& best) {
-  if (timer.link != kNoLink &&
-      (timer.heartbeat == kUnknown || stepper_.has_message(state, timer.link))) {
+  const InputWatch watch;
+  Id heartbeat = timer.heartbeat;
+  if (timer.link != kNoLink && (heartbeat == kUnknown || stepper_.has_message(state, timer.link))) {
     const EnabledAction& step = stepper_.find_step(state, server, timer.code);
     if (!stepper_.has_capacity(state, step)) {
       timer.full_channel = state.components[stepper_.tables().link_component(timer.link)];
       return;
     }
-    if (stepper_.is_heartbeat(state, server, step)) timer.heartbeat = step.message;
+    if (stepper_.is_heartbeat(state, server, step)) heartbeat = step.message;
+    if (watch.inputs() == 0) timer.heartbeat = heartbeat;
   }
-  const bool is_heartbeat = timer.heartbeat != kUnknown;
+  const bool is_heartbeat = heartbeat != kUnknown;
   if (is_heartbeat) {
-    const Effect effect = find_effect(state, timer.link, timer.heartbeat, 0);
-    if (effect == Effect::none) timer.ignored_by = stepper_.local_id(state, timer.receiver);
+    const Effect effect = find_effect(state, timer.link, heartbeat, 0);
+    if (effect == Effect::none && watch.inputs() == 0)
+      timer.ignored_by = stepper_.local_id(state, timer.receiver);
     if (effect != Effect::some) return;
   }
   if (state.is_suspended({Suspension::Kind::timer, index(server), timer.code})) return;

@@ -47,6 +47,7 @@ struct ScheduledState : GlobalState {
   // The liveness properties whose goal is outstanding and, if violations are classified, the
   // invariants that the run has violated. Maintained by PropertyMonitor.
   std::uint32_t unmet = 0;
+  OpenInputs inputs = 0;    // the tracked ones that the run has read; see fork.h
   Fingerprint history = 0;  // see HistoryCache; only the levels maintain it
 
   bool is_suspended(Suspension suspension) const {

@@ -66,11 +66,12 @@ Fingerprint HistoryCache::advance(Fingerprint history, std::span<const Id> befor
       can_cache = can_cache && contains(model_.servers, static_cast<ActorId>(i - 1));
   }
   if (const auto known = results_.find(key); known != results_.end()) return known->second;
+  const InputWatch watch;
   std::unique_ptr<HistoryVariable> next =
       histories_.at(history)->advance(StateView(tables_, before), StateView(tables_, after));
   const Fingerprint hash = hash_history(*next);
   histories_.try_emplace(hash, std::move(next));
-  if (can_cache) results_.emplace(key, hash);
+  if (can_cache && watch.inputs() == 0) results_.emplace(key, hash);
   return hash;
 }
 

@@ -50,13 +50,14 @@ PropertyBits PredicateCache::evaluate(const Group& group, std::span<const Id> st
 
 [[gnu::noinline]] void PredicateCache::update(Group& group, std::span<const Id> state,
                                               bool has_new_component) const {
-  constexpr std::size_t kMaxValues = 3'000'000;  // 64 MB
+  constexpr std::size_t kMaxValues = 3'000'000;  // 100 MB
   if (group.values.size() == kMaxValues) group.values.clear();
   auto known = group.values.find(group.key);
   if (known == group.values.end()) {
-    known = group.values.emplace(group.key, evaluate(group, state)).first;
+    known =
+        group.values.emplace(group.key, watch_inputs([&] { return evaluate(group, state); })).first;
   } else if (has_new_component && group.projection) {
-    SIM_ASSERT(evaluate(group, state) == known->second,
+    SIM_ASSERT(evaluate(group, state) == known->second.value,
                "a predicate reads more than its projection");
   }
   group.evaluated_key = group.key;
@@ -82,7 +83,7 @@ PropertyBits PredicateCache::check(std::span<const Id> state) {
   for (Group& group : groups_) {
     if (group.key != group.evaluated_key || has_new_component)
       update(group, state, has_new_component);
-    bits |= group.value;
+    bits |= group.value.read();
   }
   return bits;
 }

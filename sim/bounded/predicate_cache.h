@@ -24,9 +24,9 @@ class PredicateCache {
   struct Group {
     Projection projection = nullptr;
     std::vector<std::pair<const Predicate*, PropertyBits>> predicates = {};  // each with its bit
-    boost::unordered_flat_map<Fingerprint, PropertyBits, IntegerHash> values = {};
+    boost::unordered_flat_map<Fingerprint, Watched<PropertyBits>, IntegerHash> values = {};
     Fingerprint key = 0, evaluated_key = 0;  // of `checked_`, and of `value`
-    PropertyBits value = 0;
+    Watched<PropertyBits> value = {};
   };
   void add(const Predicate& predicate, std::size_t bit);
   void add_hashes(std::size_t component, Id id);

@@ -85,7 +85,10 @@ std::uint32_t PropertyMonitor::update_unmet(ScheduledState& state) {
   const std::uint32_t hits = (always_ & ~satisfied) | (sometimes_ & satisfied);
   for_each_property(hits & undecided_, [&](std::size_t p) {
     // Further violations are classified once per run, by check_outcome().
-    if (!known_.worst[p]) record(p, {.actions = path});
+    if (known_.worst[p]) return;
+    InputWatch watch;
+    record(p, {.actions = path});
+    watch.discard();  // The run does not depend on them, and its end is classified too.
   });
   for (const ActorId actor : other_actors_) {
     std::uint32_t& phase = report_.coverage.max_phase[index(actor)];
@@ -188,11 +191,13 @@ void PropertyMonitor::check_liveness(const ScheduledState& from, const std::vect
   Run run{.actions = path};
   std::vector<FairRound> rounds;
   const std::size_t first_id = round_ids_.size();
+  const InputWatch watch;
   while (rounds.size() < (schedule == 0 ? kMaxRoundRobinRounds : kMaxRandomRounds)) {
     const auto [known, is_new] = round_ids_.try_emplace(mix_keys(schedule, state.compute_key()),
                                                         static_cast<Id>(round_ids_.size()));
     if (is_new) {
       rounds.push_back(run_fair_round(state, run, schedule));
+      state.inputs |= static_cast<OpenInputs>(watch.inputs() & model_.tracked_inputs);
       continue;
     }
     if (known->second < first_id) return;  // an earlier call has checked the rest of this run
@@ -215,11 +220,12 @@ void PropertyMonitor::check_lasso(const ScheduledState& state, const Run& run,
   for_each_property((unstable | pending) & undecided_, [&](std::size_t p) {
     meter_.add(kBlockingBoundWork);
     const auto [entry, is_new] = blocking_bounds_.try_emplace({state.fingerprint, p});
-    if (is_new) entry->second = space_.find_blocking_bound(state.components, p);
-    if (entry->second.empty()) {
+    if (is_new)
+      entry->second = watch_inputs([&] { return space_.find_blocking_bound(state.components, p); });
+    if (const std::string& bound = entry->second.read(); bound.empty()) {
       record(p, run);
     } else {
-      report_.blocking_bounds[p] = entry->second;
+      report_.blocking_bounds[p] = bound;
     }
   });
 }

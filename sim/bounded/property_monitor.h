@@ -101,7 +101,7 @@ class PropertyMonitor {
   std::unique_ptr<EndJudge> judge_;  // likewise
   // Sets of properties, one bit each.
   const std::uint32_t always_, sometimes_, eventually_, leads_to_;
-  std::map<std::pair<Fingerprint, std::size_t>, std::string> blocking_bounds_;  // a cache
+  std::map<std::pair<Fingerprint, std::size_t>, Watched<std::string>> blocking_bounds_;  // a cache
   std::vector<ActorId> other_actors_;  // A server has no phases.
 
   // The current task.

@@ -21,15 +21,19 @@ TaskWorker::TaskWorker(const BoundedModel& model)
 
 ScheduledState TaskWorker::replay(const RunPrefix& prefix) {
   ScheduledState state = scheduler.initial();
+  for (std::uint8_t i = 0; i < space.system().actor_count(); ++i)  // No transition leads to these.
+    InputWatch::note_read(scheduler.stepper().local_state(state, ActorId{i}).open_inputs);
   for (const Action action : prefix.path) scheduler.stepper().take(state, action);
   state.suspended = prefix.suspended;
   state.is_gossiping = prefix.is_gossiping;
   state.unmet = prefix.unmet;
+  state.inputs = prefix.inputs;
   return state;
 }
 
 ScheduledState TaskWorker::replay_with_history(const RunPrefix& prefix) {
-  ScheduledState state = replay({{}, prefix.suspended, prefix.is_gossiping, prefix.unmet});
+  ScheduledState state =
+      replay({{}, prefix.suspended, prefix.is_gossiping, prefix.unmet, prefix.inputs});
   std::vector<Id> before;  // without the links
   for (const Action action : prefix.path) {
     const Id* const components = state.components.data();

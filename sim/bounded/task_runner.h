@@ -14,15 +14,6 @@
 
 namespace slotlab::sim {
 
-// A ScheduledState in a form that is valid on every worker.
-struct RunPrefix {
-  std::vector<Action> path;
-  std::vector<Suspension> suspended = {};
-  bool is_gossiping = false;
-  std::uint32_t unmet = 0;
-  auto members() { return std::tie(path, suspended, is_gossiping, unmet); }
-};
-
 // The data of one thread or rank. Apart from caches, it keeps nothing between tasks.
 struct TaskWorker {
   explicit TaskWorker(const BoundedModel& model);

@@ -126,6 +126,7 @@ std::string SystemSpace::find_blocking_bound(std::span<const std::uint32_t> stat
   const std::lock_guard lock(tables_->mutex);
   const auto budget = find_blocking_budget(*tables_, state);
   if (!budget) return {};
+  InputWatch::note_read(kAllInputs);  // The retrier does not track them.
   const Property& checked = tables_->properties[property];
   if (!retrier_) retrier_ = std::make_shared<Retrier>(*tables_);
   const bool has_recovered = checked.modality == Modality::leads_to

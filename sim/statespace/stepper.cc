@@ -92,6 +92,7 @@ std::span<const EnabledFault> Stepper::list_faults(const GlobalState& state) {
 bool Stepper::is_heartbeat(const GlobalState& state, ActorId actor, const EnabledAction& step) {
   if (step.required_link == kNoLink) return false;
   if (step.path == EnabledAction::Path::unknown) compute_path(state, actor, step);
+  InputWatch::note_read(step.open_inputs);
   return step.send == step.required_link && step.env == state.components[0] &&
          step.state == local_id(state, actor);
 }
@@ -115,6 +116,7 @@ bool Stepper::build(SuccessorBuilder& builder, const GlobalState& state, Action 
   const ActorId actor = action.actor();
   const EnabledAction& step = find_step(state, actor, action.b());
   if (step.path == EnabledAction::Path::unknown) compute_path(state, actor, step);
+  InputWatch::note_read(step.open_inputs);
   if (action.kind() == ActionKind::step) return builder.step(actor, step);
   return builder.step(actor, step, tables_.find_dropped_reply_env(step, state.components));
 }

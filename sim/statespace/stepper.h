@@ -30,7 +30,7 @@ struct ScheduledTimer {
   ActorId receiver = kNoActor;  // of `link`
   bool is_call = false;         // Guard::reachable
 
-  // What a scheduler has found out about the step, or kUnknown.
+  // What a scheduler has found out about the step without reading an open input, or kUnknown.
   Id heartbeat = kUnknown;     // its message, if it is a heartbeat
   Id ignored_by = kUnknown;    // a local state of the receiver in which it never has an effect
   Id full_channel = kUnknown;  // a state of `link` that has no capacity

@@ -132,6 +132,7 @@ std::uint16_t SystemTables::intern_fairness_class(Action action) {
 void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   ActorTable& table = actors[index(actor)];
   if (find_transition(actor, state, input) != nullptr) return;
+  const InputWatch watch;
   LocalTransition transition = cache.compute_transition(actor, state, input);
   ++computed;
   register_state(actor, transition.state);
@@ -139,7 +140,10 @@ void SystemTables::compute_transition(ActorId actor, Id state, Id input) {
   if (options.drop_inert && cache.input(actor, input).kind != ActorInput::Kind::crash) {
     inert.add_edge(actor, state, transition.state);
   }
-  CompactTransition compact{.input = input, .state = transition.state};
+  // The watch has seen the steps of the next state only if that is new.
+  const OpenInputs open_inputs = watch.inputs() | cache.state(actor, transition.state).open_inputs;
+  InputWatch::note_read(open_inputs);
+  CompactTransition compact{.input = input, .state = transition.state, .open_inputs = open_inputs};
   if (!transition.outputs.empty()) {
     compact.outputs = static_cast<Id>(table.outputs.size());
     table.outputs.push_back(std::move(transition.outputs));
@@ -246,6 +250,7 @@ void SystemTables::compute_fast_path(ActorId actor, Id action_set_id, Id item) {
   compute_transition(actor, action_set.state, step.input);
   const CompactTransition& transition = *find_transition(actor, action_set.state, step.input);
   step.state = transition.state;
+  step.open_inputs = transition.open_inputs;
   step.delta = compute_delta(state_component(actor), action_set.state, step.state) ^
                compute_delta(0, action_set.env, step.env);
   step.path =

@@ -53,8 +53,9 @@ struct EnabledAction {
   // one message. The next four fields then describe its whole effect.
   enum class Path : std::uint8_t { unknown, fast, general };
   Path path = Path::unknown;
-  Id state = 0;           // next local state
-  LinkId send = kNoLink;  // the link on which `message` is enqueued
+  OpenInputs open_inputs = 0;  // of its transition, unless the path is unknown
+  Id state = 0;                // next local state
+  LinkId send = kNoLink;       // the link on which `message` is enqueued
   Id message = kUnknown;
   Fingerprint delta = 0;  // combined fingerprint delta of the environment and the actor
 
@@ -148,7 +149,9 @@ struct SystemTables {
   std::uint64_t check_key(std::span<const std::uint32_t> state) const;
   // Returns the transition for (state, input), or null if it is not computed yet.
   const CompactTransition* find_transition(ActorId actor, Id state, Id input) const {
-    return actors[index(actor)].rows[state].find(input);
+    const CompactTransition* const found = actors[index(actor)].rows[state].find(input);
+    if (found != nullptr) InputWatch::note_read(found->open_inputs);
+    return found;
   }
   // Returns the result of pushing `input` onto the empty link, or null if it is not computed yet.
   const SingletonChannel* find_singleton(LinkId link, Id input) const {

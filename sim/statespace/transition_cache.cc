@@ -22,7 +22,9 @@ Id TransitionCache::add_state(ActorId actor, std::unique_ptr<const Actor> value,
   PerActor& table = actors_[index(actor)];
   LocalState state;
   steps_.clear();
+  const InputWatch watch;
   value->enabled_steps(steps_);
+  state.open_inputs = watch.inputs();
   state.steps = steps_;
   state.step_inputs.reserve(state.steps.size());
   for (const EnabledStep& step : state.steps) {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "sim/statespace/ids.h"
+#include "sim/system/open_inputs.h"
 #include "sim/system/system.h"
 
 namespace slotlab::sim {
@@ -44,6 +45,7 @@ struct LocalState {
   std::string bytes;  // canonical encoding
   std::vector<EnabledStep> steps;
   std::vector<Id> step_inputs;  // parallel to steps
+  OpenInputs open_inputs = 0;   // on which the steps depend
   std::uint32_t phase = 0;
   bool can_abort = false;
   bool blocked = false;

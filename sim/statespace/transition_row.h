@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/statespace/ids.h"
+#include "sim/system/open_inputs.h"
 
 namespace slotlab::sim {
 
@@ -15,6 +16,7 @@ struct CompactTransition {
   Id input = kUnknown;
   Id state = kUnknown;    // the next local state
   Id outputs = kUnknown;  // index into ActorTable::outputs; kUnknown if there are none
+  OpenInputs open_inputs = 0;
 };
 
 class TransitionRow {

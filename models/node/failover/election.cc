@@ -127,9 +127,10 @@ std::string_view check_vote_request(Context& context, const protocol::Header& he
     return "recently voted for a replica of this master";
   }
   // SOURCE: Redis 7.0.15, the last check of clusterSendFailoverAuthIfNeeded.
-  NodeId newer = find_newer_owner(context.state, header.slots, header.config_epoch);
+  NodeId newer = find_newer_owner(context, header.slots, header.config_epoch);
   if (context.uses_handover()) {  // epochs are comparable only within a shard
-    newer = master->config_epoch > header.config_epoch ? candidate->master : kNoNode;
+    newer =
+        context.is_older(header.config_epoch, master->config_epoch) ? candidate->master : kNoNode;
   }
   if (newer == kNoNode) return {};
   if (context.rule(Rule::denied_vote_updates)) send_update(context, header.sender, newer);

@@ -40,7 +40,8 @@ bool bump_config_epoch_without_consensus(Context& context, Trigger trigger) {
   const bool starts_term = context.uses_handover() && mine.replica;
   // SOURCE: valkey#4092, which also raises the current epoch to the greatest config epoch first.
   const bool breaks_tie = context.rule(Rule::bump_on_tie) && shares_epoch(context);
-  if (!starts_term && !breaks_tie && mine.config_epoch != 0 && mine.config_epoch == max_epoch) {
+  if (!starts_term && !breaks_tie &&
+      context.settings.directory.is_greatest(mine.config_epoch, max_epoch)) {
     context.record(Effect::keep_epoch, Trigger::greatest, {.epoch = mine.config_epoch});
     return false;
   }

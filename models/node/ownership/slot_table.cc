@@ -81,18 +81,21 @@ bool is_unclaimed(const Context& context, SlotClass slot) {
 
 bool owns_slots(const NodeState& state, NodeId node) { return state.config.owner.has(node); }
 
-NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
+NodeId find_newer_owner(const Context& context, const SlotSet& slots, Epoch epoch,
                         NodeId excluded) {
+  const NodeState& state = context.state;
   const SlotMap& owner = state.config.owner;
   for (std::size_t run = 0; run < owner.runs().size(); ++run) {
     const auto [first, node] = owner.runs()[run];
-    if (node == excluded) continue;
-    const auto at = state.config.nodes.find(node);
-    if (at == state.config.nodes.end() || at->second.config_epoch <= epoch) continue;
+    if (node == excluded || node == kNoNode) continue;
     const std::size_t end = owner.end_of(run);
-    for (std::size_t c = slots.next(first); c < end; c = slots.next(c + 1)) {
-      if (!state.memory.not_claiming.has(static_cast<SlotClass>(c))) return node;
-    }
+    std::size_t c = slots.next(first);
+    while (c < end && state.memory.not_claiming.has(static_cast<SlotClass>(c)))
+      c = slots.next(c + 1);
+    if (c >= end) continue;
+    const auto at = state.config.nodes.find(node);
+    if (at != state.config.nodes.end() && context.is_older(epoch, at->second.config_epoch))
+      return node;
   }
   return kNoNode;
 }

@@ -27,7 +27,7 @@ bool is_unclaimed(const Context& context, SlotClass slot);
 bool owns_slots(const NodeState& state, NodeId node);
 // Returns the first owner of any of `slots` whose config epoch exceeds `epoch`, or kNoNode. Skips
 // `excluded` and slots that their owner no longer claims.
-NodeId find_newer_owner(const NodeState& state, const SlotSet& slots, Epoch epoch,
+NodeId find_newer_owner(const Context& context, const SlotSet& slots, Epoch epoch,
                         NodeId excluded = kNoNode);
 // Returns kNoNode if the slot is unassigned or outside the scenario.
 NodeId find_slot_owner(const Context& context, Slot slot);

@@ -86,7 +86,7 @@ void process_claimed_slot(Update& update, SlotClass slot) {
     return context.record(Effect::keep_owner, Trigger::importing, compare_epochs(update, slot));
   }
   if (owner == kNoNode) return take_slot(update, slot, Trigger::unassigned);
-  if (context.find(owner)->config_epoch < update.epoch) {
+  if (context.is_older(context.find(owner)->config_epoch, update.epoch)) {
     const bool is_relayed = context.sender != kNoNode && context.sender != update.sender;
     return take_slot(update, slot, is_relayed ? Trigger::update : Trigger::claim);
   }
@@ -108,7 +108,7 @@ void repoint_migrating(Update& update, SlotClass slot) {
   }
   const NodeRecord* old_target = context.find(target);
   if (old_target == nullptr || !same_shard(context, update.sender, target)) return;
-  if (old_target->config_epoch >= update.epoch && !old_target->replica) return;
+  if (!old_target->replica && !context.is_older(old_target->config_epoch, update.epoch)) return;
   set_migrating(context, slot, update.sender, Trigger::failover);
   schedule_config_update(context);
 }
@@ -146,7 +146,7 @@ void detect_slotless_successor(Update& update) {
   const NodeRecord& mine = context.my_record();
   const Epoch shard_epoch = find_shard_epoch(context.config(), mine);
   if (mine.master != update.sender && update.claimed.empty() && update.in_my_shard &&
-      !owns_slots(context.state, context.me()) && shard_epoch < update.epoch) {
+      !owns_slots(context.state, context.me()) && context.is_older(shard_epoch, update.epoch)) {
     update.new_master = update.sender;
   }
 }

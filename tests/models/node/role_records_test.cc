@@ -142,7 +142,9 @@ TEST(NodeTableQuery, UnassignedSlotIsUnclaimed) {
 TEST(NodeTableQuery, NewerOwnerSkipsSenderAndUnassignedSlots) {
   Harness a(A, TestOptions{});
   forget(a, C);
-  EXPECT_EQ(find_newer_owner(a.state, make_set(kAnchorB, 3), 0, B), A);
+  sim::Effects effects;
+  const Context context{a.state, *a.settings, effects};
+  EXPECT_EQ(find_newer_owner(context, make_set(kAnchorB, 3), 0, B), A);
 }
 
 // Valkey 8.0, nodeEpoch.

@@ -288,11 +288,14 @@ Classification Classifier::evaluate(std::size_t property, const sim::Run& run) {
   std::optional<Classification> worst;
   for (std::size_t seed = 0; seed < kSeeds; ++seed) {
     if (seed == ends.size()) {
-      ends.push_back(continue_with_clocks(target_, continuation_.system(), untimed.actions,
-                                          observer.recorded(), seed));
+      ends.push_back(sim::watch_inputs([&] {
+        return continue_with_clocks(target_, continuation_.system(), untimed.actions,
+                                    observer.recorded(), seed);
+      }));
     }
-    if (!ends[seed]) return untimed;  // Nothing is known about a cluster that keeps changing.
-    const Classification timed = rate_timed_end(property, observer, *ends[seed], untimed);
+    const std::optional<TimedEnd>& end = ends[seed].read();
+    if (!end) return untimed;  // Nothing is known about a cluster that keeps changing.
+    const Classification timed = rate_timed_end(property, observer, *end, untimed);
     if (rank(timed) >= rank(untimed)) return untimed;
     if (!worst || rank(timed) > rank(*worst)) worst = timed;
   }

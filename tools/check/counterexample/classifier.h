@@ -93,7 +93,9 @@ class Classifier {
   std::optional<RunObserver> observer_;  // of the last run that classify() has continued
   mutable sim::PredicateCache predicates_{continuation_.scheduler().stepper().tables()};
   // The latest ends with clocks, by the state and history from which they start, and by seed.
-  std::map<std::pair<sim::Fingerprint, std::string>, std::vector<std::optional<TimedEnd>>> ends_;
+  std::map<std::pair<sim::Fingerprint, std::string>,
+           std::vector<sim::Watched<std::optional<TimedEnd>>>>
+      ends_;
   std::vector<Damage> initial_damage_;  // Present before any event, so it is ignored.
 };
 

@@ -207,12 +207,14 @@ SearchFindings search(const CheckTarget& target, const BoundedSearch& request) {
     model.history.reset();
   }
   if (request.ignores_ends) model.make_judge = nullptr;
+  model.tracked_inputs = request.tracked_inputs;
   sim::BoundedResult bounded = sim::search_bounded(model, request.options);
   SearchFindings result;
   result.search = std::move(bounded.search);
   result.ends = std::move(bounded.ends);
   result.bounded = std::move(bounded.summary);
   result.gaps = std::move(bounded.gaps);
+  result.forks = std::move(bounded.forks);
   result.has_overflow = bounded.needs_longer_links;
   if (model.make_judge && result.has_overflow) {  // The run may have had any damage.
     for (std::size_t i = 0; i < model.properties.size(); ++i) {

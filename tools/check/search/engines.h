@@ -32,6 +32,7 @@ struct SearchFindings {
   bool has_overflow = false;  // One of these is that a counterexample overflows a link.
   // Describes an option, fault or step of the scenario that the model ignores, or is empty.
   std::string ignored_input;
+  std::optional<sim::Forks> forks;  // see sim::BoundedResult
 
   // Returns the greatest N for which all runs with up to N delays were searched, if there is one.
   std::optional<std::uint32_t> completed_delays() const {
@@ -58,6 +59,7 @@ struct BoundedSearch {
   std::optional<std::vector<std::size_t>> properties = {};  // the indices to check; unset: all
   bool requires_coverage = true;
   bool ignores_ends = false;
+  sim::OpenInputs tracked_inputs = 0;  // see sim::BoundedModel
 };
 
 // Each returned run has all its messages, even if the search has omitted those without an effect.

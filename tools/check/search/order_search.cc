@@ -10,6 +10,7 @@
 #include "sim/random/random.h"
 #include "tools/check/counterexample/procedure_goals.h"
 #include "tools/check/counterexample/violation.h"
+#include "tools/check/search/shared_starts.h"
 
 namespace slotlab {
 namespace {
@@ -67,9 +68,10 @@ class OrderSearch {
         job_(job),
         options_(options),
         context_(context),
-        weight_(weigh_transitions(target, job.engine)) {
-    record_.orders =
-        job.orders ? *job.orders : list_epoch_orders(target, job.engine == Engine::exhaustive);
+        weight_(weigh_transitions(target, job.engine)),
+        record_{.orders = job.orders ? *job.orders
+                                     : list_epoch_orders(target, job.engine == Engine::exhaustive)},
+        starts_(target, record_.orders) {
     record_.has_harmless_ends = true;  // until an order has not shown it
     add_properties(target);
   }
@@ -202,7 +204,7 @@ class OrderSearch {
 
   SearchFindings search_within_bound(const CheckTarget& ordered,
                                      const std::vector<std::size_t>& searched, std::size_t order,
-                                     std::uint64_t work, std::uint64_t min_work) const {
+                                     std::uint64_t work, std::uint64_t min_work) {
     const auto show_progress = [&](const std::string& text) {
       context_.on_progress(
           fmt::format("initial state {} of {}, {}", order + 1, record_.orders.list.size(), text));
@@ -234,8 +236,23 @@ class OrderSearch {
       options.max_walk_events = static_cast<std::size_t>(sample->max_events);
       options.settles_every_walk = true;
     }
-    return search(ordered,
-                  BoundedSearch{options, searched, /*requires_coverage=*/false, !judges_ends()});
+    BoundedSearch request{options, searched, /*requires_coverage=*/false, !judges_ends()};
+    return job_.engine == Engine::walks
+               ? search(ordered, request)
+               : search_level(ordered, record_.orders.list[order], std::move(request));
+  }
+
+  // An order counts with the work that it shares, so that budgets do not depend on the sharing.
+  SearchFindings search_level(const CheckTarget& ordered, const InitialOrder& order,
+                              BoundedSearch request) {
+    OrderStart start = starts_.find_start(order, *request.properties);
+    request.options.starts = std::move(start.forks);
+    request.tracked_inputs = start.tracked_inputs;
+    SearchFindings found = search(ordered, request);
+    std::uint64_t& work = found.bounded->work;
+    work += start.shared_work;
+    if (found.forks) starts_.add(order, *request.properties, start, *found.forks);
+    return found;
   }
 
   bool judges_ends() const {
@@ -383,6 +400,7 @@ class OrderSearch {
   bool has_overflow_ = false;
   std::vector<InitialOrder> waiting_orders_;  // see SearchJob::max_work_for_orders
   SearchRecord record_;
+  SharedStarts starts_;
 };
 
 }  // namespace

@@ -255,6 +255,11 @@ bool depends_on_epoch_values(const CheckTarget& target) {
          has_goal_on_epochs(target) || tests_epochs(scenario);
 }
 
+bool depends_only_on_epoch_order(const CheckTarget& target) {
+  const bool has_terms = target.dialect.starts_with(protocol::kHandoverDialect);
+  return !has_terms && !depends_on_epoch_values(target) && !has_other_epoch(*target.scenario);
+}
+
 bool takes_new_id(const scenario::Scenario& scenario) {
   return find_command_step(scenario, [](const oper::PlanCommand& command) {
     return scenario::find_command_action(command) == "RESET" &&

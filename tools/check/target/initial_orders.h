@@ -39,6 +39,9 @@ bool has_open_epochs(const scenario::Scenario& scenario);
 // Whether more than the order of the contesting masters' epochs can matter: a node can join with a
 // current epoch of its own, or a goal reads an epoch. REQUIRES: `target` is a scenario.
 bool depends_on_epoch_values(const CheckTarget& target);
+// Whether a run reads the open config epochs only through protocol::Directory, and all new epochs
+// are greater. REQUIRES: `target` is a scenario.
+bool depends_only_on_epoch_order(const CheckTarget& target);
 // Whether a node can get a new ID, whose order is not varied.
 bool takes_new_id(const scenario::Scenario& scenario);
 

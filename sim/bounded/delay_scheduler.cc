@@ -90,13 +90,9 @@ bool DelayScheduler::is_flowing(const ScheduledState& state, LinkId link) const 
     return Effect::none_now;
   }
   const ActorId receiver = links_[link].to;
-  const CompactTransition transition = stepper_.compute_transition(state, receiver, message);
+  const CompactTransition transition = stepper_.compute_delivery(state, link, message);
   if (transition.state != stepper_.local_id(state, receiver)) return Effect::some;
-  if (transition.outputs == kUnknown) {
-    if (transition.open_inputs == 0)
-      stepper_.record_no_op(state, receiver, links_[link].from, message);
-    return Effect::none;
-  }
+  if (transition.outputs == kUnknown) return Effect::none;
   Effect effect = Effect::none;
   const std::span<const InternedOutput> outputs =
       stepper_.tables().actors[index(receiver)].outputs[transition.outputs];
@@ -126,8 +122,7 @@ bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
       timer.full_channel = state.components[stepper_.tables().link_component(timer.link)];
       return;
     }
-    if (stepper_.is_heartbeat(state, server, step)) heartbeat = step.message;
-    if (watch.inputs() == 0) timer.heartbeat = heartbeat;
+    heartbeat = stepper_.find_heartbeat(state, server, step, timer);
   }
   const bool is_heartbeat = heartbeat != kUnknown;
   if (is_heartbeat) {

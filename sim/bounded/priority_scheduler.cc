@@ -73,25 +73,25 @@ std::uint64_t PriorityScheduler::rank_external(Action action) const {
   weights_.clear();
   for (const Choice& event : external_)
     weights_.push_back(std::uint64_t{1} << rank_external(*event.action));
-  const auto add = [&](Action action, LinkId heartbeat_link, std::uint64_t rank) {
-    candidates_.emplace_back(action, heartbeat_link);
+  const auto add = [&](Action action, ScheduledTimer* send, std::uint64_t rank) {
+    candidates_.emplace_back(action, send);
     weights_.push_back(std::uint64_t{1} << rank);
   };
   stepper.visit_deliveries(state, [&](Action delivery) {
     const LinkId link = delivery.a();
     const bool is_late = state.is_suspended({Suspension::Kind::link, link});
     const std::uint64_t rank = rank_link(link) + (is_late ? 0 : kDeliveryBonus);
-    add(delivery, kNoLink, is_stalled_[link] ? 0 : rank);
+    add(delivery, nullptr, is_stalled_[link] ? 0 : rank);
   });
   const std::uint64_t timeout_base = favours_detection() ? kEarlyTimeoutBase : kLateTimeoutBase;
   for (const ActorId server : model_.servers) {
-    for (const ScheduledTimer& timer : stepper.find_step_list(state, server).timers) {
+    for (ScheduledTimer& timer : stepper.find_step_list(state, server).timers) {
       const Action action = make_step_action(server, timer.code);
       if (timer.link == kNoLink) {
         const std::uint64_t base = timer.wait_us > kMaxShortTimer.us ? timeout_base : kTimerBase;
-        add(action, kNoLink, base + draw(Subject::timer, action.bits, kTimerSpread));
+        add(action, nullptr, base + draw(Subject::timer, action.bits, kTimerSpread));
       } else if (!stepper.has_message(state, timer.link) && !is_stalled_[timer.link]) {
-        add(action, timer.link, rank_link(timer.link));
+        add(action, &timer, rank_link(timer.link));
       }
     }
   }
@@ -109,23 +109,30 @@ bool PriorityScheduler::needs_other_stream(const ScheduledState& state, LinkId l
 }
 
 // Returns the candidate with its true kind, or nullopt if it is not worth sending.
-std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state, Choice send,
-                                                    bool allows_routine) {
+std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state, Action send,
+                                                    ScheduledTimer& timer, bool allows_routine) {
   Stepper& stepper = worker_.scheduler.stepper();
-  const LinkSpec& ends = model_.system->spec().links[send.link];
-  const EnabledAction& step = stepper.find_step(state, ends.from, send.action->b());
-  if (!stepper.has_capacity(state, step)) return std::nullopt;
-  if (!stepper.is_heartbeat(state, ends.from, step)) return Choice{.action = send.action};
-  if (!stepper.can_receive(state, send.link)) return std::nullopt;
-  if (!uses_every_stream_ && needs_other_stream(state, send.link)) return std::nullopt;
-  if (stepper.is_known_no_op(state, ends.to, ends.from, step.message)) return std::nullopt;
-  const CompactTransition delivery = stepper.compute_transition(state, ends.to, step.message);
-  if (!worker_.routine.is_routine(state, ends.to, delivery)) return send;
-  if (allows_routine && delivery.state != stepper.local_id(state, ends.to)) return send;
-  return std::nullopt;
+  Id heartbeat = timer.heartbeat;
+  if (heartbeat == kUnknown) {
+    const EnabledAction& step = stepper.find_step(state, send.actor(), timer.code);
+    if (!stepper.has_capacity(state, step)) return std::nullopt;
+    heartbeat = stepper.find_heartbeat(state, send.actor(), step, timer);
+    if (heartbeat == kUnknown) return Choice{.action = send};
+  }
+  if (stepper.is_known_no_op(state, timer.receiver, send.actor(), heartbeat)) return std::nullopt;
+  if (!stepper.can_receive(state, timer.link)) return std::nullopt;
+  if (!uses_every_stream_ && needs_other_stream(state, timer.link)) return std::nullopt;
+  const CompactTransition delivery = stepper.compute_delivery(state, timer.link, heartbeat);
+  const bool has_change = delivery.state != stepper.local_id(state, timer.receiver);
+  const bool is_routine = worker_.routine.is_routine(state, timer.receiver, delivery);
+  if (is_routine && !(allows_routine && has_change)) return std::nullopt;
+  return Choice{.kind = Choice::Kind::heartbeat,
+                .link = static_cast<std::uint16_t>(timer.link),
+                .action = send};
 }
 
-std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, bool allows_routine) {
+[[gnu::flatten]] std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state,
+                                                                 bool allows_routine) {
   worker_.meter.add(model_.servers.size());  // for the heartbeats that are only examined
   if (random_.below(kPriorityChangePeriod) == 0) {
     seed_ = random_.bits();
@@ -139,12 +146,9 @@ std::optional<Choice> PriorityScheduler::choose(const ScheduledState& state, boo
     for (std::uint64_t offset = random_.below(total); offset >= weights_[i]; ++i)
       offset -= weights_[i];
     if (i < external_.size()) return external_[i];
-    const auto [action, link] = candidates_[i - external_.size()];
-    if (link == kNoLink) return Choice{.action = action};
-    const Choice heartbeat{.kind = Choice::Kind::heartbeat,
-                           .link = static_cast<std::uint16_t>(link),
-                           .action = action};
-    if (const auto send = check_send(state, heartbeat, allows_routine)) return send;
+    const auto [action, timer] = candidates_[i - external_.size()];
+    if (timer == nullptr) return Choice{.action = action};
+    if (const auto send = check_send(state, action, *timer, allows_routine)) return send;
     total -= std::exchange(weights_[i], 0);
   }
   return std::nullopt;

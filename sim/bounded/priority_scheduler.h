@@ -29,7 +29,8 @@ class PriorityScheduler {
   bool favours_detection() const;
   bool needs_other_stream(const ScheduledState& state, LinkId link);
   void list_candidates(const ScheduledState& state);
-  std::optional<Choice> check_send(const ScheduledState& state, Choice send, bool allows_routine);
+  std::optional<Choice> check_send(const ScheduledState& state, Action send, ScheduledTimer& timer,
+                                   bool allows_routine);
 
   const BoundedModel& model_;
   TaskWorker& worker_;
@@ -40,9 +41,8 @@ class PriorityScheduler {
   bool has_stalled_links_ = false;
   std::vector<std::uint8_t> link_ranks_;  // 0 if not drawn since the priorities have changed
   std::vector<Choice> external_;
-  // The others follow the external events, each as an action and the link of a heartbeat or
-  // kNoLink.
-  std::vector<std::pair<Action, LinkId>> candidates_;
+  // The others follow the external events, each with its timer if that needs a link.
+  std::vector<std::pair<Action, ScheduledTimer*>> candidates_;
   std::vector<std::uint64_t> weights_;  // by candidate
 };
 

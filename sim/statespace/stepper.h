@@ -133,6 +133,13 @@ class Stepper {
   // Whether the step's only effect is to enqueue `step.message` on `step.send`.
   // REQUIRES: `step` is an element of list_steps(state, actor).
   bool is_heartbeat(const GlobalState& state, ActorId actor, const EnabledAction& step);
+  // Returns the message of such a step, or else kUnknown, and remembers it in its `timer`.
+  Id find_heartbeat(const GlobalState& state, ActorId actor, const EnabledAction& step,
+                    ScheduledTimer& timer) {
+    if (!is_heartbeat(state, actor, step)) return kUnknown;
+    if (step.open_inputs == 0) timer.heartbeat = step.message;
+    return step.message;
+  }
   CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input) {
     const Id local = local_id(state, actor);
     const CompactTransition* found = nullptr;
@@ -140,10 +147,15 @@ class Stepper {
       compute({CacheMiss::Kind::transition, actor, local, input}, state);
     return *found;
   }
-  // Remembers that `input` from `sender` causes no change and no output in the local state of
-  // `actor`. This may displace another such input.
-  void record_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) {
-    summarize(state, actor).no_ops[index(sender) % kNoOps] = input;
+  // Likewise for a message on `link`. Remembers if that causes no change and no output, which may
+  // displace another such input.
+  CompactTransition compute_delivery(const GlobalState& state, LinkId link, Id input) {
+    const LinkSpec& ends = tables_.system.spec().links[link];
+    const CompactTransition found = compute_transition(state, ends.to, input);
+    if (found.state == local_id(state, ends.to) && found.outputs == kUnknown &&
+        found.open_inputs == 0)
+      summarize(state, ends.to).no_ops[index(ends.from) % kNoOps] = input;
+    return found;
   }
   bool is_known_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) const {
     const std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
@@ -166,7 +178,7 @@ class Stepper {
     std::uint32_t phase = 0;
     std::uint32_t timer_count = 0;
     bool is_blocked = false;
-    std::array<Id, kNoOps> no_ops = {};  // by sender, modulo the size; see record_no_op()
+    std::array<Id, kNoOps> no_ops = {};  // by sender, modulo the size; see compute_delivery()
   };
   struct ActorCache {
     mutable std::vector<LocalSummary> summaries;  // by local state

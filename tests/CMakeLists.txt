@@ -98,7 +98,7 @@ slotlab_test_unit(model_tests models/*.cc EXCLUDE models/node/*.cc)
 slotlab_test_unit(tool_tests tools/*.cc fuzz/*.cc EXCLUDE ${unsupported})
 # The main suite needs none of these.
 set(searches bystander_reduction inert_messages outcome program_fuzz search_agreement
-  slot_reduction)
+  shared_starts slot_reduction)
 list(TRANSFORM searches REPLACE .+ properties/\\0_test.cc)
 slotlab_test_unit(search_tests ${searches})
 slotlab_test_unit(property_tests properties/*.cc EXCLUDE ${searches} properties/recovery_test.cc)

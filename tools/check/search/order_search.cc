@@ -239,20 +239,7 @@ class OrderSearch {
     BoundedSearch request{options, searched, /*requires_coverage=*/false, !judges_ends()};
     return job_.engine == Engine::walks
                ? search(ordered, request)
-               : search_level(ordered, record_.orders.list[order], std::move(request));
-  }
-
-  // An order counts with the work that it shares, so that budgets do not depend on the sharing.
-  SearchFindings search_level(const CheckTarget& ordered, const InitialOrder& order,
-                              BoundedSearch request) {
-    OrderStart start = starts_.find_start(order, *request.properties);
-    request.options.starts = std::move(start.forks);
-    request.tracked_inputs = start.tracked_inputs;
-    SearchFindings found = search(ordered, request);
-    std::uint64_t& work = found.bounded->work;
-    work += start.shared_work;
-    if (found.forks) starts_.add(order, *request.properties, start, *found.forks);
-    return found;
+               : starts_.search_level(ordered, record_.orders.list[order], std::move(request));
   }
 
   bool judges_ends() const {

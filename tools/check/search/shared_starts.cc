@@ -1,6 +1,7 @@
 #include "tools/check/search/shared_starts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/base/ranges.h"
 
@@ -22,13 +23,17 @@ NodeEpochs sort_epochs(NodeEpochs epochs, protocol::Epoch last) {
   return epochs;
 }
 
-// Converts a set of the properties `from`, by their positions, to one of the properties `to`.
-std::uint32_t convert_properties(std::uint32_t set, const std::vector<std::size_t>& from,
-                                 const std::vector<std::size_t>& to) {
-  std::uint32_t converted = 0;
-  for (std::size_t i = 0; i < to.size(); ++i)
-    converted |= (set >> find_index(from, to[i]).value() & 1) << i;
-  return converted;
+// Prepares forks from a search of the properties `from` for a search of the properties `to`.
+std::vector<sim::Fork> convert_forks(std::vector<sim::Fork> forks,
+                                     const std::vector<std::size_t>& from,
+                                     const std::vector<std::size_t>& to) {
+  for (sim::Fork& fork : forks) {
+    const std::uint32_t unmet = std::exchange(fork.prefix.unmet, 0);
+    for (std::size_t i = 0; i < to.size(); ++i)
+      fork.prefix.unmet |= (unmet >> find_index(from, to[i]).value() & 1) << i;
+    fork.prefix.inputs = 0;
+  }
+  return forks;
 }
 
 }  // namespace
@@ -46,39 +51,36 @@ std::vector<SharedStarts::Family> SharedStarts::list_families(const InitialOrder
   return families;
 }
 
-// A search from the forks of one family finds those of the smaller families again.
-OrderStart SharedStarts::find_start(const InitialOrder& order,
-                                    const std::vector<std::size_t>& properties) const {
-  OrderStart start;
+// The order starts from the smallest family that is known, and is the first of the smaller ones.
+// Their forks are at or after its starts, so it finds them all.
+SearchFindings SharedStarts::search_level(const CheckTarget& ordered, const InitialOrder& order,
+                                          BoundedSearch request) {
+  const std::vector<std::size_t>& properties = request.properties.value();
+  std::vector<Family> new_families;
+  std::uint64_t shared_work = 0;
   for (const Family& family : list_families(order)) {
-    const Level* const level = find_or_null(levels_, family);
-    if (level == nullptr) {
-      start.tracked_inputs |= std::get<sim::OpenInputs>(family);
-      continue;
+    if (const Start* const start = find_or_null(starts_, family)) {
+      request.options.starts = convert_forks(start->forks, start->properties, properties);
+      shared_work = start->work;
+      break;
     }
-    start.shared_work = level->work;
-    for (sim::Fork& fork : start.forks.emplace(level->forks)) {
-      fork.prefix.unmet = convert_properties(fork.prefix.unmet, level->properties, properties);
-      fork.prefix.inputs = 0;
-    }
-    break;
+    new_families.push_back(family);
+    request.tracked_inputs |= std::get<sim::OpenInputs>(family);
   }
-  return start;
-}
-
-void SharedStarts::add(const InitialOrder& order, const std::vector<std::size_t>& properties,
-                       const OrderStart& start, const sim::Forks& forks) {
-  for (const Family& family : list_families(order)) {
+  SearchFindings found = search(ordered, request);
+  found.bounded->work += shared_work;
+  if (!found.forks) return found;
+  for (const Family& family : new_families) {
     const sim::OpenInputs input = std::get<sim::OpenInputs>(family);
-    if ((start.tracked_inputs & input) == 0) continue;
     const auto is_first_read = [&](const sim::Fork& each) {
       return (each.new_inputs & input) != 0;
     };
-    Level level{filter_to_vector(forks.list, is_first_read), properties, start.shared_work};
-    for (std::size_t read = 0; read < forks.work.size(); ++read)
-      level.work += (read & input) == 0 ? forks.work[read] : 0;
-    levels_.emplace(family, std::move(level));
+    Start& start = starts_[family] = {filter_to_vector(found.forks->list, is_first_read),
+                                      properties, shared_work};
+    for (std::size_t read = 0; read < found.forks->work.size(); ++read)
+      start.work += (read & input) == 0 ? found.forks->work[read] : 0;
   }
+  return found;
 }
 
 }  // namespace slotlab

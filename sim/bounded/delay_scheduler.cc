@@ -192,8 +192,9 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
   return best;
 }
 
-void DelayScheduler::add_external_events(const ScheduledState& state, std::uint32_t delays,
-                                         std::vector<Choice>& out) {
+[[gnu::flatten]] void DelayScheduler::add_external_events(const ScheduledState& state,
+                                                          std::uint32_t delays,
+                                                          std::vector<Choice>& out) {
   const auto add = [&](Action action, std::uint16_t fairness) {
     Choice& choice = append_choice(out, Choice::Kind::external, delays);
     choice.is_fair = fairness != kUnfair;

@@ -36,7 +36,8 @@ Fingerprint HistoryCache::hash_history(const HistoryVariable& history) {
   return known[id] = {hash(model_.history->summary), hash(model_.history->detail)};
 }
 
-HistoryCache::Hashes HistoryCache::hash_component(std::size_t component, Id id) {
+[[gnu::always_inline]] inline HistoryCache::Hashes HistoryCache::hash_component(
+    std::size_t component, Id id) {
   const std::vector<Hashes>& known = hashes_[component];
   return id < known.size() && known[id].summary != 0 ? known[id] : add_hashes(component, id);
 }

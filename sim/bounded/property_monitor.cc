@@ -145,15 +145,16 @@ void PropertyMonitor::count_faults(const ScheduledState& state) {
 
 // Returns the actions of one pass of a round, in order. Pass 0 has all enabled fair actions. Any
 // other pass has a random half of the enabled actions, without faults.
-std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state, std::uint64_t schedule,
-                                               std::uint64_t pass) {
+[[gnu::flatten]] std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state,
+                                                                std::uint64_t schedule,
+                                                                std::uint64_t pass) {
   const std::uint64_t seed = mix_keys(schedule, pass);
   std::vector<std::pair<std::uint64_t, Action>> ranked;
   ranked.reserve(stepper_.tables().links.size());
   std::optional<Action> first;
   stepper_.visit_actions(state, [&](Action action, bool is_fair) {
     if (!first) first = action;
-    const std::uint64_t rank = mix_keys(seed, action.bits);
+    const std::uint64_t rank = schedule == 0 ? 0 : mix_keys(seed, action.bits);
     if (pass == 0 ? is_fair : !is_fault(action.kind()) && rank % 2 == 0)
       ranked.emplace_back(rank, action);
   });
@@ -165,8 +166,8 @@ std::vector<Action> PropertyMonitor::plan_pass(const ScheduledState& state, std:
 
 // Pass 0 takes each fair action that is enabled at its start, unless it is disabled when its turn
 // comes. A cycle of whole rounds is therefore weakly fair.
-PropertyMonitor::FairRound PropertyMonitor::run_fair_round(ScheduledState& state, Run& run,
-                                                           std::uint64_t schedule) {
+[[gnu::flatten]] PropertyMonitor::FairRound PropertyMonitor::run_fair_round(
+    ScheduledState& state, Run& run, std::uint64_t schedule) {
   FairRound round{run.actions.size(), state.unmet, state.unmet};
   for (std::uint64_t pass = 0; pass <= schedule % kMaxPassesPerRound; ++pass) {
     const std::vector<Action> actions = plan_pass(state, schedule, pass);

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/parallel/input_watch.h"
 #include "sim/system/actor.h"
-#include "sim/system/open_inputs.h"
 
 namespace slotlab::protocol {
 

@@ -104,11 +104,12 @@ class DelayLevels::Task {
   }
 
   // Call it after anything that can read an input, before the run goes on or ends.
-  void fork_on_new_inputs() {
+  void fork_on_new_inputs(std::optional<std::uint32_t> unmet = {}) {
     const OpenInputs read = watch_->inputs() & levels_.model_.tracked_inputs;
     if ((read | state_.inputs) != state_.inputs) [[unlikely]] {
       Fork& fork = result_.forks.list.emplace_back();
       save_prefix(fork.prefix);
+      fork.prefix.unmet = unmet.value_or(state_.unmet);
       fork.delays_left = delays_left_;
       fork.new_inputs = static_cast<OpenInputs>(read & ~state_.inputs);
       state_.inputs |= read;
@@ -220,12 +221,13 @@ class DelayLevels::Task {
       result_.is_truncated = true;
       return false;
     }
-    fork_on_new_inputs();
     Fingerprint key = state_.compute_key();
     levels_.visited_.prefetch(key);
     const std::uint32_t unmet = state_.unmet;
+    const OpenInputs inputs = state_.inputs;
     worker_.monitor.observe(state_, path_);
-    if (state_.unmet != unmet) key = state_.compute_key();
+    fork_on_new_inputs(unmet);  // The properties may have other values with other inputs.
+    if (state_.unmet != unmet || state_.inputs != inputs) key = state_.compute_key();
     const auto earlier = visit_ids_.find(key);
     if (earlier != visit_ids_.end() &&
         result_.visits[earlier->second].delays_left >= delays_left_) {

@@ -1,6 +1,6 @@
 // Lets searches share the starts of their runs. If two systems differ only in an open input
-// (open_inputs.h), each run is the same in both until it first reads that input. A level of one
-// system records those places, and the level of the other system starts from them.
+// (sim/parallel/input_watch.h), each run is the same in both until it first reads that input. A
+// level of one system records those places, and the level of the other system starts from them.
 #pragma once
 
 #include <vector>
@@ -20,7 +20,7 @@ struct RunPrefix {
 };
 
 struct Fork {
-  // Its last action, the choices after it or the judgement of its end have read the inputs.
+  // Its last action, or what the level does in the state after it, has read the inputs.
   RunPrefix prefix;
   std::uint32_t delays_left = 0;
   OpenInputs new_inputs = 0;  // those that the run had not read before

@@ -16,8 +16,8 @@
 #include <string>
 #include <vector>
 
+#include "sim/parallel/input_watch.h"
 #include "sim/statespace/ids.h"
-#include "sim/system/open_inputs.h"
 #include "sim/system/system.h"
 
 namespace slotlab::sim {

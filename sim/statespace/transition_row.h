@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "sim/parallel/input_watch.h"
 #include "sim/statespace/ids.h"
-#include "sim/system/open_inputs.h"
 
 namespace slotlab::sim {
 

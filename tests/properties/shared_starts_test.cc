@@ -88,9 +88,9 @@ RC_GTEST_PROP(SharedStarts, ReachTheStatesOfEachOrder, ()) {
 
 RC_GTEST_PROP(SharedStarts, FindTheWorstRunOfAllOrders, ()) {
   const CheckTarget target = generate_open_target(*rc::gen::element<std::string>("", R"(check:
-  always: [slot-has-owner, one-owner, no-key-loss]
+  always: [slot-has-owner, failover-possible, no-key-loss]
   eventually-always: [views-agree]
-expect: {slot-has-owner: holds, one-owner: holds, no-key-loss: holds, views-agree: holds}
+expect: {slot-has-owner: holds, failover-possible: holds, no-key-loss: holds, views-agree: holds}
 )"));
   const auto [delays, record] = search_small_level(target);
   std::vector<std::optional<sim::Severity>> worst(target.properties.size());

@@ -20,6 +20,35 @@ network: {suppress-heartbeats: [A, B, A1]}
 check: {always: [one-owner], sometimes: [procedure-done]}
 """
 
+# A voter that lists another owner refuses A1's claim, unless that owner has the smaller epoch.
+CRASH_AFTER_STEP_1 = "faults: [{crash: A, after-step: 1, before-step: 2, restart: never}]\n"
+VOTES_DEPEND_ON_EPOCHS = {
+    "invariant": (
+        (None, None, None),
+        """operator:
+  fair: true
+  steps:
+    - {step: 1, to: C, send: PING}
+    - {step: 2, to: C, send: CLUSTER SETSLOT 7 NODE B}
+    - {step: 3, to: C, send: CLUSTER SETSLOT 7 NODE A}
+check: {always: [failover-possible]}
+""",
+    ),
+    "premise": (
+        (None, 1, None),
+        """operator:
+  fair: true
+  steps:
+    - {step: 1, to: B, send: PING}
+    - {step: 2, to: B, send: CLUSTER SETSLOT 7 NODE C}
+    - {step: 3, to: B, send: CLUSTER SETSLOT 7 NODE A}
+    - {step: 4, to: C, send: CLUSTER NODES, until: greatest-epoch C}
+servers: {failure-detection: false}
+check: {leads-to: [{failover-impossible: procedure-done}]}
+""",
+    ),
+}
+
 
 def format_cluster(masters, replicas, epochs=(), ids=()):
     """States the given epochs and ID digits, which are in the order of the nodes; None is open."""
@@ -60,17 +89,36 @@ def test_run_in_any_order_decides_a_property(slotlab, write_file):
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
 @pytest.mark.parametrize("fault", ("{crash: A, restart: never}", "{pause: B, after-step: 3}"))
 def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect, fault):
-    def count_states(epochs):
+    def search(epochs):
         text = format_cluster("ABCD", ["A1", "B1"], epochs, "abcdef")
         text += f"operator: {{migrate: 7, to: B}}\nfaults: [{fault}]\n"
         path = write_file(text + "check: {sometimes: [partitioned]}\n")  # never ends the search
-        return check(slotlab, path, "--dialect", dialect, "--delays", 0)["states"]
+        return check(slotlab, path, "--dialect", dialect, "--delays", 0)
 
     classes = {}
     for a, b, c, d in itertools.permutations((1, 2, 3, 4)):
-        classes.setdefault((a < b, b == 4), set()).add(count_states((a, b, c, d)))
+        classes.setdefault((a < b, b == 4), set()).add(search((a, b, c, d))["states"])
     assert all(len(counts) == 1 for counts in classes.values())
-    assert count_states(()) == sum(counts.pop() for counts in classes.values())
+    sizes, report = [counts.pop() for counts in classes.values()], search(())
+    assert report["jobs"][0]["orders"] == len(classes)
+    assert max(sizes) < report["states"] < sum(sizes)  # The orders share some states.
+
+
+@pytest.mark.parametrize("procedure", VOTES_DEPEND_ON_EPOCHS)
+def test_property_that_reads_the_order_is_evaluated_in_each(slotlab, write_file, procedure):
+    epochs, text = VOTES_DEPEND_ON_EPOCHS[procedure]
+
+    def is_violated(order):
+        path = write_file(format_cluster("ABC", ["A1"], order) + text + CRASH_AFTER_STEP_1)
+        report = check(slotlab, path, "--dialect", "redis-7.0", "--delays", 0)
+        return report["properties"][0]["trace"] is not None
+
+    orders = [
+        order
+        for order in itertools.permutations((1, 2, 3))
+        if all(stated in (None, epoch) for stated, epoch in zip(epochs, order))
+    ]
+    assert is_violated(epochs) == any(is_violated(order) for order in orders)
 
 
 def test_trace_has_the_order_of_its_run(slotlab, write_file, tmp_path):

@@ -78,7 +78,9 @@ std::optional<TimedEnd> continue_with_clocks(const CheckTarget& target,
                                              std::span<const sim::Action> actions,
                                              cluster::ModelRun recorded, std::uint64_t seed) {
   sim::World untimed(system);
+  sim::InputWatch watch;
   for (const sim::Action action : actions) untimed.take(action, sim::TraceLevel::none);
+  watch.discard();  // The result depends on the state, and not on the way to it.
   // The copies of the nodes outlive the driver.
   const auto driver = std::make_shared<std::optional<sim::TimedDriver>>();
   sim::World world = add_clocks(untimed, [weak = std::weak_ptr(driver)] {

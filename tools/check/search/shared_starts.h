@@ -18,8 +18,8 @@ class SharedStarts {
   // REQUIRES: `target` is a scenario, of which `orders` are to be searched.
   SharedStarts(const CheckTarget& target, const InitialOrders& orders);
 
-  // The findings omit the runs that an earlier order has had. The work includes them, so that no
-  // budget depends on how much is shared.
+  // The findings omit the runs that an earlier order has had. The work includes them, so that
+  // budgets are spent about as if nothing were shared.
   // REQUIRES: `ordered` is the target in that order. All requests are for the same level, and each
   // lists some of the properties of the one before it.
   SearchFindings search_level(const CheckTarget& ordered, const InitialOrder& order,

@@ -1,5 +1,5 @@
 // Tracks which open inputs a computation reads. An input is open if a caller repeats a search with
-// several of its values. The searches then differ only from where a run first reads it (fork.h).
+// several of its values. The searches then differ only from where a run first reads it.
 //
 // The model calls note_read(). A cache must keep the inputs with each result, and note them again
 // whenever it is used.

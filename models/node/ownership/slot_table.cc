@@ -87,7 +87,7 @@ NodeId find_newer_owner(const Context& context, const SlotSet& slots, Epoch epoc
   const SlotMap& owner = state.config.owner;
   for (std::size_t run = 0; run < owner.runs().size(); ++run) {
     const auto [first, node] = owner.runs()[run];
-    if (node == excluded || node == kNoNode) continue;
+    if (node == excluded) continue;
     const std::size_t end = owner.end_of(run);
     std::size_t c = slots.next(first);
     while (c < end && state.memory.not_claiming.has(static_cast<SlotClass>(c)))

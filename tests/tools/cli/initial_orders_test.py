@@ -89,8 +89,8 @@ def test_run_in_any_order_decides_a_property(slotlab, write_file):
 @pytest.mark.parametrize("dialect", ("redis-8", "valkey-9"))
 @pytest.mark.parametrize("fault", ("{crash: A, restart: never}", "{pause: B, after-step: 3}"))
 def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect, fault):
-    def search(epochs):
-        text = format_cluster("ABCD", ["A1", "B1"], epochs, "abcdef")
+    def search(epochs, extra=""):
+        text = format_cluster("ABCD", ["A1", "B1"], epochs, "abcdef") + extra
         text += f"operator: {{migrate: 7, to: B}}\nfaults: [{fault}]\n"
         path = write_file(text + "check: {sometimes: [partitioned]}\n")  # never ends the search
         return check(slotlab, path, "--dialect", dialect, "--delays", 0)
@@ -102,6 +102,7 @@ def test_every_distinct_order_of_epochs_is_searched(slotlab, write_file, dialect
     sizes, report = [counts.pop() for counts in classes.values()], search(())
     assert report["jobs"][0]["orders"] == len(classes)
     assert max(sizes) < report["states"] < sum(sizes)  # The orders share some states.
+    assert search((), "current-epoch: 4\n")["states"] == sum(sizes)  # With this, they share none.
 
 
 @pytest.mark.parametrize("procedure", VOTES_DEPEND_ON_EPOCHS)

@@ -140,9 +140,8 @@ bool DelayScheduler::changes_state(const GlobalState& state, Action action) {
 
 // Returns the first timer in [first, last) that is shorter than `wait_us`, apart from those that
 // consider_timer() is known to reject. It writes nothing, which keeps the loop in registers.
-ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, ActorId server,
-                                               ScheduledTimer* first, ScheduledTimer* last,
-                                               std::uint64_t wait_us) const {
+ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, ScheduledTimer* first,
+                                               ScheduledTimer* last, std::uint64_t wait_us) const {
   const Id* const channels = state.components.data() + stepper_.tables().first_link;
   for (; first != last; ++first) {
     const ScheduledTimer& timer = *first;
@@ -154,7 +153,7 @@ ScheduledTimer* DelayScheduler::find_candidate(const ScheduledState& state, Acto
     }
     if (timer.heartbeat == kUnknown) break;
     if (stepper_.local_id(state, timer.receiver) != timer.ignored_by && is_held_[timer.link] == 0 &&
-        !stepper_.is_known_no_op(state, timer.receiver, server, timer.heartbeat)) {
+        !stepper_.is_known_no_op(state, timer, timer.heartbeat)) {
       break;
     }
   }
@@ -185,7 +184,7 @@ LinkId DelayScheduler::find_delivery(const ScheduledState& state) const {
     std::vector<ScheduledTimer>& timers = list.timers;
     ScheduledTimer* const last = timers.data() + timers.size();
     ScheduledTimer* timer = timers.data();
-    while ((timer = find_candidate(state, server, timer, last, best.wait_us)) != last) {
+    while ((timer = find_candidate(state, timer, last, best.wait_us)) != last) {
       consider_timer(state, server, *timer++, best);
     }
   }

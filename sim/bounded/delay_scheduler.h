@@ -100,7 +100,7 @@ class DelayScheduler {
   // `none` does not depend on the links or on a third actor; `none_now` may.
   enum class Effect : std::uint8_t { none, none_now, some };
   LinkId find_delivery(const ScheduledState& state) const;
-  ScheduledTimer* find_candidate(const ScheduledState& state, ActorId server, ScheduledTimer* first,
+  ScheduledTimer* find_candidate(const ScheduledState& state, ScheduledTimer* first,
                                  ScheduledTimer* last, std::uint64_t wait_us) const;
   DefaultAction find_default(const ScheduledState& state);
   void hold_links(const std::vector<Suspension>& suspended);

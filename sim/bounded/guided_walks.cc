@@ -251,7 +251,7 @@ class GuidedWalks::Walk {
         const Fingerprint pair = changed + compute_feature(b);
         const Id* known = find_or_null(walks_.corpus_ids_, pair);
         if (!known) has_new_pair_ = true;
-        if (!known || path_.size() < walks_.corpus_[*known].start->prefix.path.size()) {
+        if (!known || path_.size() < walks_.corpus_[*known].length) {
           pairs.push_back(pair);
         } else {
           result_.hits.push_back(*known);
@@ -304,13 +304,14 @@ void GuidedWalks::merge(WalkResult& result) {
   for (WalkResult::Discovery& discovery : result.discoveries) {
     const auto start = std::make_shared<const WalkStart>(
         WalkStart{std::move(discovery.prefix), result.stalled_links});
+    const std::size_t length = start->prefix.path.size();
     for (const Fingerprint pair : discovery.pairs) {
       if (corpus_.size() == kMaxCorpusEntries && !corpus_ids_.contains(pair)) continue;
       const auto [id, is_new] = corpus_ids_.try_emplace(pair, static_cast<Id>(corpus_.size()));
-      if (is_new) corpus_.push_back({start});
+      if (is_new) corpus_.push_back({start, length});
       CorpusEntry& entry = corpus_[id->second];
       ++entry.hits;
-      if (start->prefix.path.size() < entry.start->prefix.path.size()) entry.start = start;
+      if (length < entry.length) entry = {start, length, entry.hits};
     }
   }
 }

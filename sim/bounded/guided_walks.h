@@ -36,6 +36,7 @@ class GuidedWalks {
   };
   struct CorpusEntry {
     std::shared_ptr<const WalkStart> start;  // the shortest one seen with this pair of features
+    std::size_t length = 0;                  // of its path, which saves a walk two cache misses
     std::uint64_t hits = 0;
   };
   struct WalkResult;

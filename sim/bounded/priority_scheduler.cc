@@ -119,7 +119,7 @@ std::optional<Choice> PriorityScheduler::check_send(const ScheduledState& state,
     heartbeat = stepper.find_heartbeat(state, send.actor(), step, timer);
     if (heartbeat == kUnknown) return Choice{.action = send};
   }
-  if (stepper.is_known_no_op(state, timer.receiver, send.actor(), heartbeat)) return std::nullopt;
+  if (stepper.is_known_no_op(state, timer, heartbeat)) return std::nullopt;
   if (!stepper.can_receive(state, timer.link)) return std::nullopt;
   if (!uses_every_stream_ && needs_other_stream(state, timer.link)) return std::nullopt;
   const CompactTransition delivery = stepper.compute_delivery(state, timer.link, heartbeat);

@@ -21,7 +21,7 @@ Stepper::Stepper(SystemTables& tables, WorkMeter& meter)
   while (summaries.size() < tables_.cache.state_count(actor)) {
     const LocalState& local = tables_.cache.state(actor, static_cast<Id>(summaries.size()));
     summaries.push_back({.phase = local.phase, .is_blocked = local.blocked});
-    summaries.back().no_ops.fill(kUnknown);
+    summaries.back().no_ops.fill(kNoInput);
   }
 }
 
@@ -47,6 +47,9 @@ StepList Stepper::make_step_list(const GlobalState& state, ActorId actor) {
                            .link = step.required_link,
                            .receiver = declared->peer,
                            .is_call = declared->guard == Guard::reachable});
+    if (step.required_link != kNoLink)
+      list.timers.back().no_op_slot =
+          find_no_op_slot(tables_.system.spec().links[step.required_link]);
   }
   return list;
 }

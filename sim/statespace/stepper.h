@@ -29,6 +29,7 @@ struct ScheduledTimer {
   LinkId link = kNoLink;        // EnabledAction::required_link
   ActorId receiver = kNoActor;  // of `link`
   bool is_call = false;         // Guard::reachable
+  std::uint8_t no_op_slot = 0;  // of `link`
 
   // What a scheduler has found out about the step without reading an open input, or kUnknown.
   Id heartbeat = kUnknown;     // its message, if it is a heartbeat
@@ -153,14 +154,16 @@ class Stepper {
     const LinkSpec& ends = tables_.system.spec().links[link];
     const CompactTransition found = compute_transition(state, ends.to, input);
     if (found.state == local_id(state, ends.to) && found.outputs == kUnknown &&
-        found.open_inputs == 0)
-      summarize(state, ends.to).no_ops[index(ends.from) % kNoOps] = input;
+        found.open_inputs == 0 && input < kNoInput)
+      summarize(state, ends.to).no_ops[find_no_op_slot(ends)] = static_cast<ShortId>(input);
     return found;
   }
-  bool is_known_no_op(const GlobalState& state, ActorId actor, ActorId sender, Id input) const {
-    const std::vector<LocalSummary>& summaries = actors_[index(actor)].summaries;
-    const Id local = local_id(state, actor);
-    return local < summaries.size() && summaries[local].no_ops[index(sender) % kNoOps] == input;
+  // Whether `heartbeat`, the message of `timer`, is remembered so for its receiver.
+  bool is_known_no_op(const GlobalState& state, const ScheduledTimer& timer, Id heartbeat) const {
+    const std::vector<LocalSummary>& summaries = actors_[index(timer.receiver)].summaries;
+    const Id local = local_id(state, timer.receiver);
+    return local < summaries.size() && summaries[local].no_ops[timer.no_op_slot] == heartbeat &&
+           heartbeat != kNoInput;
   }
 
   // REQUIRES: `action` is not a drop_reply.
@@ -169,7 +172,13 @@ class Stepper {
   void take(GlobalState& state, Action action);
 
  private:
-  static constexpr std::size_t kNoOps = 8;
+  using ShortId = std::uint16_t;
+  static constexpr ShortId kNoInput = UINT16_MAX;
+  static constexpr std::size_t kNoOps = 16;
+  // The same message is another input on a parallel link, and a scheduler tries both in turn.
+  static std::uint8_t find_no_op_slot(const LinkSpec& link) {
+    return static_cast<std::uint8_t>((2 * index(link.from) + (link.is_parallel ? 1 : 0)) % kNoOps);
+  }
   // The tables scatter what a run reads over many cache lines. These are compact copies.
   struct alignas(64) LocalSummary {
     StepList* list = nullptr;                // the last one that was used
@@ -178,7 +187,7 @@ class Stepper {
     std::uint32_t phase = 0;
     std::uint32_t timer_count = 0;
     bool is_blocked = false;
-    std::array<Id, kNoOps> no_ops = {};  // by sender, modulo the size; see compute_delivery()
+    std::array<ShortId, kNoOps> no_ops = {};  // see compute_delivery()
   };
   struct ActorCache {
     mutable std::vector<LocalSummary> summaries;  // by local state

@@ -67,6 +67,11 @@ Node::Node(Settings settings, NodeState state)
 
 std::unique_ptr<sim::Actor> Node::clone() const { return std::make_unique<Node>(*this); }
 
+void Node::clone_into(std::unique_ptr<sim::Actor>& copy) const {
+  if (!copy) return Actor::clone_into(copy);
+  static_cast<Node&>(*copy) = *this;
+}
+
 [[gnu::flatten]] void Node::encode(sim::Encoder& out) const {
   sim::encode(out, std::tie(state_.config, state_.memory, state_.keys, state_.expires,
                             state_.unlogged, state_.interrupted_clients, state_.histories_started));

@@ -27,6 +27,7 @@ class Node final : public sim::Actor {
   NodeId me() const { return state_.config.me; }
 
   std::unique_ptr<sim::Actor> clone() const override;
+  void clone_into(std::unique_ptr<sim::Actor>& copy) const override;
   void encode(sim::Encoder& out) const override;
   bool is_unchanged_from(const sim::Actor& original) const override;
   std::string describe_omission() const override;

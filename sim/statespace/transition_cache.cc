@@ -104,7 +104,7 @@ void TransitionCache::run_handler(ActorId actor, Actor& state, Id input_id,
 Id TransitionCache::compute_next_state(ActorId actor, Id state, Id input, Effects& effects) {
   PerActor& table = actors_[index(actor)];
   const LocalState& before = table.states[state];
-  if (std::exchange(table.copied_state, kUnknown) != state) table.copy = before.actor->clone();
+  if (std::exchange(table.copied_state, kUnknown) != state) before.actor->clone_into(table.copy);
   run_handler(actor, *table.copy, input, effects);
   if (table.copy->is_unchanged_from(*before.actor)) return table.copied_state = state;
   encoder_.clear();

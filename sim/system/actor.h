@@ -214,6 +214,8 @@ class Process {
 class Actor : public Process {
  public:
   virtual std::unique_ptr<Actor> clone() const = 0;
+  // Makes `copy` a clone, and may reuse its memory. It is null or another state of the same actor.
+  virtual void clone_into(std::unique_ptr<Actor>& copy) const { copy = clone(); }
   // Writes a canonical encoding: two local states are equal if and only if their encodings are.
   virtual void encode(Encoder& out) const = 0;
   // Whether it is still equal to the actor that it is a clone of. It may return false if in doubt,

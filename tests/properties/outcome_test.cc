@@ -174,7 +174,7 @@ CheckTarget generate_target(const std::string& dialect, bool is_timed) {
     scenario.operators.push_back(recovery);
   }
   CheckTarget target = make_target(scenario, dialect);
-  RC_LOG() << "\n" << target.scenario_text;
+  RC_LOG() << "\n" << target.scenario_text();
   return target;
 }
 

@@ -120,7 +120,7 @@ sim::Trace make_trace(const CheckTarget& target, const std::string& driver,
     trace.settings.emplace_back("kept-slots", target.kept_slots);
   if (!target.kept_nodes.empty()) trace.settings.emplace_back("kept-nodes", target.kept_nodes);
   trace.scenario_text =
-      target.unreduced ? scenario::to_yaml(*target.scenario) : target.scenario_text;
+      target.unreduced ? scenario::to_yaml(*target.scenario) : target.scenario_text();
   for (const TimelineEvent& event : timeline.events) {
     trace.events.push_back(sim::make_trace_event(event.label));
   }

@@ -278,7 +278,9 @@ CheckTarget make_target(const scenario::Scenario& scenario,
                         const std::optional<std::string>& dialect, std::optional<SearchKind> search,
                         const scenario::SlotReductionOptions& reduction) {
   CheckTarget target = compile_target(scenario, dialect, search, reduction);
-  target.scenario_text = scenario::to_yaml(scenario);
+  target.scenario_text = [given = std::make_shared<const scenario::Scenario>(scenario)] {
+    return scenario::to_yaml(*given);
+  };
   return target;
 }
 
@@ -286,7 +288,7 @@ CheckTarget parse_target(const std::string& name, const std::string& text,
                          const std::optional<std::string>& dialect,
                          std::optional<SearchKind> search, std::string_view defaults) {
   CheckTarget target = compile_target(scenario::load_text(text, name, defaults), dialect, search);
-  target.scenario_text = text;
+  target.scenario_text = [text] { return text; };
   return target;
 }
 

@@ -2,6 +2,7 @@
 // is compiled from a scenario, or from a textbook model, which tests the checker itself.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,11 +30,12 @@ struct CheckTarget : scenario::CompiledScenario {
   // A textbook model leaves all members from here on empty.
   std::optional<scenario::Scenario> scenario;   // As it is searched; see scenario::reduce_slots().
   std::optional<scenario::Scenario> unreduced;  // As it was given, if that is larger.
-  std::string scenario_text;                    // The YAML that a trace of the search embeds.
-  bool has_fewer_keys = false;                  // The search leaves out some of the user's keys.
-  bool has_fewer_slots = false;                 // Likewise.
-  std::string kept_slots;                       // See describe_kept_slots().
-  std::string obstacle;  // If not empty, why there is no search; see SlotReduction.
+  // Returns the YAML that a trace of the search embeds. Most targets of a check never need it.
+  std::function<std::string()> scenario_text = [] { return std::string(); };
+  bool has_fewer_keys = false;   // The search leaves out some of the user's keys.
+  bool has_fewer_slots = false;  // Likewise.
+  std::string kept_slots;        // See describe_kept_slots().
+  std::string obstacle;          // If not empty, why there is no search; see SlotReduction.
   std::map<std::string, std::string> idle_tools;  // After a check: see find_idle_tools().
   bool has_replaced_properties = false;           // Whether set_properties() has been called.
   bool judges_ends =

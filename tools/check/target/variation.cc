@@ -270,7 +270,7 @@ void add_replicas(std::uint32_t wanted, scenario::Scenario& scenario) {
 
 // Loads the file as if it had the sizes of the options. One that lists its nodes has no such keys.
 scenario::Scenario resize_cluster(const CheckTarget& target, const Variation& variation) {
-  if (auto resized = scenario::load_resized(target.scenario_text, target.name, variation.masters,
+  if (auto resized = scenario::load_resized(target.scenario_text(), target.name, variation.masters,
                                             variation.replicas))
     return *std::move(resized);
   reject_option(variation.masters ? "--masters" : "--replicas",

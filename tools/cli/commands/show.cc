@@ -309,7 +309,7 @@ ExitStatus show_file(const ShowOptions& options) {
   reject_servers(options);
   CheckTarget target = load_target(options.file, options.dialect, SearchKind::exact);
   if (target.is_textbook()) reject_textbook(options);
-  if (!runs) return show_scenario_text(target.scenario_text, options);
+  if (!runs) return show_scenario_text(target.scenario_text(), options);
   const CheckResult check = check_shown_target(std::move(target), options);
   const show::SelectedRun run = show::select_checked_run(check);
   if (run.trace.driver == sim::kTimedRunDriver)

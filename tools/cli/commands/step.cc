@@ -129,7 +129,7 @@ Repl open_repl(const StepOptions& options) {
         fmt::format("step: '{}' is a textbook model, expected a scenario file", target.name));
   }
   const learn::Setup setup{.name = target.name,
-                           .text = target.scenario_text,
+                           .text = target.scenario_text(),
                            .dialect = target.dialect,
                            .defaults = trace ? trace->defaults : ""};
   if (!trace) return Repl(setup, /*future=*/{});

@@ -85,7 +85,7 @@ Json answer_search(const Json& request) {
       answer_question({.target = std::move(target), .timed_runs = TimedRuns::none}));
   target = load_trace_target(run.trace, SearchKind::exact);
   Json response = selected_run_to_page_json(target, run);
-  response["scenario"] = target.scenario_text;  // It states the run's order of epochs and IDs.
+  response["scenario"] = target.scenario_text();  // It states the run's order of epochs and IDs.
   return response;
 }
 

@@ -88,7 +88,7 @@ Json make_page_catalog(bool has_engine) {
 Json open_run(const CheckTarget& target, const sim::Trace& trace, Json run) {
   const Json opened = PageApi().dispatch({{"op", "open"},
                                           {"name", target.name},
-                                          {"scenario", target.scenario_text},
+                                          {"scenario", target.scenario_text()},
                                           {"dialect", target.dialect},
                                           {"defaults", trace.defaults},
                                           {"lines", run["lines"]}});

@@ -15,7 +15,10 @@ set(SLOTLAB_COLD_FLAGS -Og)
 set(SLOTLAB_HOT_FLAGS -O2)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(SLOTLAB_HOT_FLAGS -O1 -fno-plt -finline-functions -finline-small-functions -findirect-inlining
-    -fipa-sra -foptimize-sibling-calls -fstrict-aliasing --param=early-inlining-insns=14)
+    -fipa-sra -foptimize-sibling-calls -fstrict-aliasing --param=early-inlining-insns=14
+    -fpartial-inlining -fdevirtualize -foptimize-strlen -fstore-merging -ftree-switch-conversion
+    -fipa-ra -fcaller-saves -fpeephole2 -falign-functions -falign-jumps -falign-loops
+    -freorder-functions -freorder-blocks-algorithm=stc -freorder-blocks-and-partition)
 endif()
 
 # slotlab_sources(<target> <pattern>... [EXCLUDE <pattern>...] [SEPARATE <file>...])

@@ -141,15 +141,8 @@ class Stepper {
     if (step.open_inputs == 0) timer.heartbeat = step.message;
     return step.message;
   }
-  CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input) {
-    const Id local = local_id(state, actor);
-    const CompactTransition* found = nullptr;
-    while (!(found = tables_.find_transition(actor, local, input)))
-      compute({CacheMiss::Kind::transition, actor, local, input}, state);
-    return *found;
-  }
-  // Likewise for a message on `link`. Remembers if that causes no change and no output, which may
-  // displace another such input.
+  // Returns the receiver's transition for a message on `link`. Remembers if that has no change and
+  // no output, which may displace another such input.
   CompactTransition compute_delivery(const GlobalState& state, LinkId link, Id input) {
     const LinkSpec& ends = tables_.system.spec().links[link];
     const CompactTransition found = compute_transition(state, ends.to, input);
@@ -203,6 +196,13 @@ class Stepper {
     const Id local = local_id(state, actor);
     if (local >= summaries.size()) add_summaries(actor);
     return summaries[local];
+  }
+  CompactTransition compute_transition(const GlobalState& state, ActorId actor, Id input) {
+    const Id local = local_id(state, actor);
+    const CompactTransition* found = nullptr;
+    while (!(found = tables_.find_transition(actor, local, input)))
+      compute({CacheMiss::Kind::transition, actor, local, input}, state);
+    return *found;
   }
   void add_summaries(ActorId actor) const;
   void load_step_list(const GlobalState& state, ActorId actor, std::uint64_t key);
